@@ -100,7 +100,7 @@ static bool leads_to_lock(const char *link, const struct stat *lock)
 }
 
 /* Returns 0 if the holder is not visible, as in another container. */
-static pid_t find_holder(const struct data_dir *data)
+static pid_t find_replica(const struct data_dir *data)
 {
     struct stat lock;
     glob_t links;
@@ -128,7 +128,7 @@ int data_dir_lock(struct data_dir *data)
         return errno == ENOENT ? EXIT_DONE : fail_on(data, LOCK);
     if (try_lock(data))
         return EXIT_DONE;
-    const pid_t pid = find_holder(data);
+    const pid_t pid = find_replica(data);
     const bool is_told = pid > 0 && kill(pid, SIGTERM) == 0;
     for (const uint64_t until_ms = clock_boot_ms() + STOP_MS; !try_lock(data); pause_ms(POLL_MS))
         if (!is_told || is_interrupted() || clock_boot_ms() > until_ms)

@@ -197,7 +197,7 @@ static int leave_cluster(struct leave *leave)
     return code == EXIT_DONE ? delete_configuration(host) : code;
 }
 
-static void report(const struct leave *leave)
+static void report_leave(const struct leave *leave)
 {
     const struct host *host = &leave->host;
     const char *former = leave->data.former;
@@ -223,7 +223,7 @@ static int run_leave(struct leave *leave)
     if (code == EXIT_DONE && leave->deletes_data)
         code = data_dir_delete_former(&leave->data);
     if (code == EXIT_DONE)
-        report(leave);
+        report_leave(leave);
     data_dir_close(&leave->data);
     return code;
 }

@@ -13,7 +13,7 @@
 #define REMOUNT_UNIT  "pactfs-remount.service"
 #define ENABLED_UNITS "/etc/systemd/system/*.wants/pactfs@*.service"
 
-static void append(struct paths *names, const char *name)
+static void append_name(struct paths *names, const char *name)
 {
     for (size_t i = 0; i < names->count; i++)
         if (strcmp(names->list[i], name) == 0)
@@ -39,13 +39,13 @@ static struct paths list_units(const struct host *host)
 {
     struct paths units = {0};
     glob_t links;
-    append(&units, host->mount_unit.name);
+    append_name(&units, host->mount_unit.name);
     if (glob(ENABLED_UNITS, 0, NULL, &links) != 0)
         return units;
     for (size_t i = 0; i < links.gl_pathc; i++) {
         const char *unit = strrchr(links.gl_pathv[i], '/') + 1;
         if (!has_own_servers(host, unit))
-            append(&units, unit);
+            append_name(&units, unit);
     }
     globfree(&links);
     return units;
@@ -117,7 +117,7 @@ static struct paths list_mounts(const struct host *host)
         return points;
     for (const struct mntent *entry; (entry = getmntent(table)) != NULL;)
         if (uses_directory(entry, &host->dir))
-            append(&points, entry->mnt_dir);
+            append_name(&points, entry->mnt_dir);
     endmntent(table);
     return points;
 }

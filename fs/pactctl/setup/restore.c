@@ -35,7 +35,7 @@ struct restore_command {
     uint8_t replaces[CLUSTER_ID_BYTES]; /* zeros: the replica joins any cluster that it meets */
 };
 
-static bool is_named(const uint8_t *cluster)
+static bool names_cluster(const uint8_t *cluster)
 {
     return !sodium_is_zero(cluster, CLUSTER_ID_BYTES);
 }
@@ -86,7 +86,7 @@ static int survey(struct restore_command *restore)
     }
     for (size_t i = 0; i < count; i++) {
         pthread_join(inquiries[i].thread, NULL);
-        if (!is_named(restore->running))
+        if (!names_cluster(restore->running))
             memcpy(restore->running, inquiries[i].cluster, CLUSTER_ID_BYTES);
     }
     restore->is_own_running = inquiries[0].has_answered;
@@ -101,14 +101,14 @@ static int choose_replaced(struct restore_command *restore)
     const struct replica_config *replica = &restore->host.replica;
     struct staged_backup staged = {0};
     const bool is_staged = staged_backup_find(replica->data, &staged);
-    if (is_named(restore->running) && !restore->force)
+    if (names_cluster(restore->running) && !restore->force)
         return fail("%s still has the data of the cluster; --force gives up all writes since the backup",
-                    is_named(restore->own) ? "this member" : "another member");
+                    names_cluster(restore->own) ? "this member" : "another member");
     if (replica->has_data && !restore->is_own_running && !is_staged && !restore->force)
         return fail("%s has the data of a replica; --force gives up all writes since the backup", replica->data);
-    const uint8_t *replaces = is_named(restore->running)                     ? restore->running
-                              : is_named(staged.replaces) || !restore->force ? staged.replaces
-                                                                             : state_cluster(restore->backup);
+    const uint8_t *replaces = names_cluster(restore->running)                     ? restore->running
+                              : names_cluster(staged.replaces) || !restore->force ? staged.replaces
+                                                                                  : state_cluster(restore->backup);
     memcpy(restore->replaces, replaces, CLUSTER_ID_BYTES);
     return EXIT_DONE;
 }
@@ -167,7 +167,7 @@ static int stage(struct restore_command *restore)
 
 /* --- the steps --- */
 
-static int start(struct host *host, bool remounts)
+static int start_restored(struct host *host, bool remounts)
 {
     if (!host->starts)
         return remounts ? mounts_end(host, true) : EXIT_DONE;
@@ -175,7 +175,8 @@ static int start(struct host *host, bool remounts)
     return code == EXIT_DONE && remounts ? mounts_restart_with_leader(host) : code;
 }
 
-static void report(const struct restore_command *restore, const char *summary, bool starts_replica, bool remounts)
+static void report_restore(const struct restore_command *restore, const char *summary, bool starts_replica,
+                           bool remounts)
 {
     const struct host *host = &restore->host;
     const char *former = restore->data.former;
@@ -196,9 +197,10 @@ static void report(const struct restore_command *restore, const char *summary, b
 static int confirm_restored(struct restore_command *restore)
 {
     const bool remounts = !mounts_belong_to(&restore->host, restore->running);
-    const int code = start(&restore->host, remounts);
+    const int code = start_restored(&restore->host, remounts);
     if (code == EXIT_DONE)
-        report(restore, "The cluster has already been restored from this backup.", !restore->is_own_running, remounts);
+        report_restore(restore, "The cluster has already been restored from this backup.", !restore->is_own_running,
+                       remounts);
     return code;
 }
 
@@ -218,9 +220,10 @@ static int run_restore(struct restore_command *restore)
     if (code == EXIT_DONE)
         code = stage(restore);
     if (code == EXIT_DONE)
-        code = start(host, true);
+        code = start_restored(host, true);
     if (code == EXIT_DONE)
-        report(restore, "This member has the backup. The cluster begins when no member has its old data.", true, true);
+        report_restore(restore, "This member has the backup. The cluster begins when no member has its old data.", true,
+                       true);
     return code;
 }
 
