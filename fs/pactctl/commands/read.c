@@ -154,11 +154,11 @@ static void print_session_text(const struct session_info *info, bool tells_verif
 static void print_session(const struct tool *tool, const struct session_info *info, bool tells_verified)
 {
     if (tool->json)
-        json_print(json_pack("{s:I,s:o,s:I,s:I,s:I,s:I,s:I,s:I,s:b}", "id", (json_int_t)info->id, "host",
-                             json_text(info->host, strlen(info->host)), "pid", (json_int_t)info->pid, "timeout_ms",
-                             (json_int_t)info->timeout_ms, "opened_ns", (json_int_t)info->opened_ns, "requests",
-                             (json_int_t)info->last_number, "ephemerals", (json_int_t)info->ephemerals, "locks",
-                             (json_int_t)info->locks, "host_verified", (int)(info->host_id != 0)));
+        json_print(json_pack("{s:I,s:o,s:b,s:I,s:I,s:I,s:I,s:I,s:I}", "id", (json_int_t)info->id, "host",
+                             json_text(info->host, strlen(info->host)), "host_verified", (int)(info->host_id != 0),
+                             "pid", (json_int_t)info->pid, "timeout_ms", (json_int_t)info->timeout_ms, "opened_ns",
+                             (json_int_t)info->opened_ns, "requests", (json_int_t)info->last_number, "ephemerals",
+                             (json_int_t)info->ephemerals, "locks", (json_int_t)info->locks));
     else
         print_session_text(info, tells_verified);
 }
