@@ -9,7 +9,7 @@ snapshot_is_new() { [[ $(snapshots | tail -n 1) != "$1" ]]; }
 fill() {
     local round i newest
     for ((round = 0; round < $1; round++)); do
-        for _ in {1..9}; do head -c 1000000 /dev/zero >"$mnt/large"; done
+        for _ in {1..9}; do head -c 1000000 /dev/urandom >"$mnt/large"; done
         newest=$(snapshots | tail -n 1)
         for i in {1..110}; do echo "$i" >"$mnt/count"; done
         eventually snapshot_is_new "$newest" || fail "there is no snapshot"
@@ -52,7 +52,7 @@ DATA=$WORK/embedded
 start_embedded "$mnt" -o history=1h,history_size=1G
 first=$(mark first)
 three_snapshots() { (($(snapshots | wc -l) >= 3)); }
-write_on() { head -c 8000000 /dev/zero | split -b 1000000 - "$mnt/large" && three_snapshots; }
+write_on() { head -c 8000000 /dev/urandom | split -b 1000000 - "$mnt/large" && three_snapshots; }
 eventually write_on || fail "there are no three snapshots"
 check "an embedded replica keeps it, too" test "$(<"$mnt/.pact/at/$first/mark")" = first
 stop_mount "$mnt"

@@ -60,12 +60,12 @@ status=0
 (ulimit -f 1024 && exec timeout 60 "$PACT_BIN/pactfs" "embedded:$WORK/embedded" "$mnt" -f) 2>"$WORK/err" || status=$?
 check "an embedded replica that has no room for its log ends with status 1 (is $status)" test $status = 1
 check "and says why: $(tail -1 "$WORK/err")" grep -q 'File too large' "$WORK/err"
-head -c 1000000 /dev/urandom >"$WORK/value"
 mkdir "$WORK/limited"
 printf '#!/bin/bash\nulimit -f 10240\nexec %q "$@"\n' "$PACT_BIN/pactfs" >"$WORK/limited/pactfs"
 chmod +x "$WORK/limited/pactfs"
 DATA=$WORK/small PACT_BIN=$WORK/limited start_embedded "$mnt"
 write_until_snapshot() { # Causes a snapshot of about 12 MB, after 32 MB of log.
+    head -c 1000000 /dev/urandom >"$WORK/value" # The log would not get blocks that a file has already.
     cp "$WORK/value" "$mnt/$((n++ % 12))" && grep -q 'snapshot failed.*File too large' "$mnt.log"
 }
 n=0
