@@ -48,7 +48,7 @@ ctl backup "$WORK/backup" >/dev/null || fail "no backup"
 eventually same_digests || fail "a replica lags behind"
 
 echo "# a replica that lags"
-kill -STOP "${REPLICA_PIDS[1]}"
+freeze "${REPLICA_PIDS[1]}"
 eventually leader_now || fail "nobody leads"
 others=${SERVERS#*,}
 SERVERS=$others save "$others" "$KEYS/mount.key" newer

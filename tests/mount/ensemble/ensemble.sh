@@ -87,7 +87,7 @@ check "every replica has the same digest" eventually same_digests
 
 echo "# it hangs"
 i=$(replica_of "$m1")
-kill -STOP "${REPLICA_PIDS[$i]}"
+freeze "${REPLICA_PIDS[$i]}"
 began=${EPOCHREALTIME/./}
 check "the mount of a stopped replica moves" eventually not attached_to "$i" "$m1"
 timed check "within 2 s: $(((${EPOCHREALTIME/./} - began) / 1000)) ms" test $((${EPOCHREALTIME/./} - began)) -lt "$(limit 2 20)000000"

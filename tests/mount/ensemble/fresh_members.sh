@@ -21,7 +21,7 @@ choose_roles() {
     LEADER=$(leader) || fail "nobody leads"
     FOLLOWER=$((LEADER % 3 + 1)) THIRD=$(((LEADER + 1) % 3 + 1))
 }
-hang() { kill -STOP "${REPLICA_PIDS[$1]}"; }
+hang() { freeze "${REPLICA_PIDS[$1]}"; }
 resume() { kill -CONT "${REPLICA_PIDS[$1]}"; }
 begin() { # PACTD-OPTION...
     start_ensemble 3 "$@"
@@ -116,7 +116,7 @@ choose_roles
 mount_of_one $FOLLOWER "$mnt" consistency=open
 is_fresh "$mnt" || fail "the file cannot be read"
 worker=$(worker_of "$(mount_pid "$mnt")")
-kill -STOP "$worker"
+freeze "$worker"
 start_newcomer() { start_replica "$1" --silence 1000; }
 add 4
 add 5

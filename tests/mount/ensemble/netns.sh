@@ -53,7 +53,7 @@ others() { seq "$hosts" | grep -vxF "$1"; }
 
 fault_kill() { kill_replica "$a"; }
 end_kill() { start_replica "$a"; }
-fault_stop() { kill -STOP "${REPLICA_PIDS[$a]}"; }
+fault_stop() { freeze "${REPLICA_PIDS[$a]}"; }
 end_stop() { kill -CONT "${REPLICA_PIDS[$a]}"; }
 heal() {
     local i

@@ -38,7 +38,7 @@ cp -a "$DATA" "$WORK/copy"
 start_pactd
 check "after a restart the mount goes on" eventually connected
 worker=$(worker_of "$(mount_pid "$mnt")")
-kill -STOP "$worker"
+freeze "$worker"
 kill_hard "$PACTD_PID"
 start_pactd
 write_new meanwhile

@@ -54,7 +54,7 @@ restores() {
 check "the backup can be restored" restores
 
 echo "# a member falls silent"
-kill -STOP "${REPLICA_PIDS[2]}"
+freeze "${REPLICA_PIDS[2]}"
 check "its last report is not shown any more" eventually shows 1 2 '(unknown|unreachable) 0'
 check "nor is it counted as reached" eventually eval "status_of 1 | grep -o '\"reachable\":true' | wc -l | grep -qx 1"
 check "and no step that loses data is advised" not grep -E -e '--(adopt|recover)|data are new' <(status_of 1 && get /)

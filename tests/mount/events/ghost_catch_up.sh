@@ -21,7 +21,7 @@ reader=$!
 eventually grep -qx sleep "/proc/$reader/comm"
 watch "$B/d"
 
-kill -STOP "$(mount_pid "$B")"
+freeze "$(mount_pid "$B")"
 kill -9 "$(worker_of "$(mount_pid "$B")")"
 mkdir "$A/d/brief" "$A/d/made"
 rmdir "$A/d/brief"

@@ -94,7 +94,7 @@ if needs resent_calls; then
     watch "$B/1/in/sub/s"
     forget
     worker=$(worker_of "$(mount_pid "$B")")
-    kill -STOP "$worker"
+    freeze "$worker"
     rm "$A/1/in/sub/s"
     kill -9 "$worker"
     check "the removal is heard" eventually grep -q DELETE_SELF "$WORK/events"

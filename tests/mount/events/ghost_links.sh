@@ -21,7 +21,7 @@ survives() { # COMMAND...: takes the name "other" away
     eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
     "$@"
     eventually level
-    kill -STOP "$PACTD_PID"
+    freeze "$PACTD_PID"
     chmod 644 "$B/file" &
     chmod=$!
     eventually grep -q fuse_do_setattr "/proc/$chmod/stack"

@@ -83,7 +83,7 @@ pass "beyond the limit: who follows $(wc -l <"$WORK/events") events knows all na
 
 # The mount sleeps while there are more changes than the replica keeps for it (65,536): it gets a snapshot.
 watch_three
-kill -STOP "$(worker_of "$(mount_pid "$B")")"
+freeze "$(worker_of "$(mount_pid "$B")")"
 head -c 1000000 /dev/zero >"$WORK/much"
 for ((i = 0; i < 4; i++)); do cp "$WORK/much" "$A/2/much"; done # as much as is on the way already
 change mix 100 "$A/2"

@@ -98,7 +98,7 @@ echo first >"$A/0/f"
 eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
 mkdir "$A/0/remote"
 eventually level
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 mkdir "$B/0/local" 2>"$WORK/local.log" &
 local_mkdir=$!
 in_flight() { grep -q '^in_flight 1$' "$B/.pact/session"; }

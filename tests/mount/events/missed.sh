@@ -52,7 +52,7 @@ for key in "$KEYS/mount.key" "$WORK/team.key"; do
 
     if needs resent_calls; then
         begin_watch
-        kill -STOP "$(mount_pid "$B")"
+        freeze "$(mount_pid "$B")"
         kill -9 "$(worker_of "$(mount_pid "$B")")"
         work "$who-worker"
         kill -CONT "$(mount_pid "$B")"
@@ -64,7 +64,7 @@ done
 start_mount_on 3 "$B" -o "key=$WORK/team.key,session_timeout=120s"
 begin_watch
 worker=$(worker_of "$(mount_pid "$B")") at=$(replica_of "$B")
-kill -STOP "$worker"
+freeze "$worker"
 kill_replica "$at"
 work other-replica
 mv "$A/team/in" "$A/other/in"
@@ -81,7 +81,7 @@ start_mount "$B" -o session_timeout=1s
 begin_watch
 mkdir "$B/{ephemeral}alive"
 worker=$(worker_of "$(mount_pid "$B")")
-kill -STOP "$worker"
+freeze "$worker"
 sync "$A"
 persist not test -e "$A/alive"
 work expired

@@ -12,7 +12,7 @@ start_mount_on "$first" "$mnt" -o session_timeout=60s
 times_gone() { grep -c "member $slow is gone" "$WORK/replica-$first.log"; }
 is_gone() { (($(times_gone) > before)); }
 before=$(times_gone)
-kill -STOP "${REPLICA_PIDS[slow]}"
+freeze "${REPLICA_PIDS[slow]}"
 eventually is_gone || fail "the leader does not give it up"
 check "a file is written without it" cp /etc/passwd "$mnt/file"
 kill_replica "$first"

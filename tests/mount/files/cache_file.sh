@@ -140,7 +140,7 @@ stop_mount "$B"
 stop_mount "$A"
 
 echo "# a replica that hangs, and another cluster at its address"
-kill -STOP "${REPLICA_PIDS[1]}"
+freeze "${REPLICA_PIDS[1]}"
 start_mount "$B" -o "cache=$FILE,$kept"
 check "the copy is served if a replica listens but does not answer" serves_copy "$B"
 cp -p "$FILE" "$WORK/whole"

@@ -46,7 +46,7 @@ for step in "${steps[@]}"; do
     start_mount "$B" -o "cache=$DISK/cache,keep=/conf"
     supervisor=$(mount_pid "$B") worker=$(worker_of "$supervisor") saver=$(saver_of "$worker")
     eventually is_saved "old $step" "$worker/task/$saver" || fail "the first copy is not saved"
-    kill -STOP "$supervisor" # It would start a new worker, which would save again.
+    freeze "$supervisor" # It would start a new worker, which would save again.
     : >"$WORK/strace"
     strace -o /dev/null -e "inject=$call:signal=KILL:when=$number" -p "$saver" 2>"$WORK/strace" &
     tracer=$!

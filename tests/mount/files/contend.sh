@@ -19,7 +19,7 @@ trouble() { # until $1 has ended
     local mnt old pause
     while kill -0 "$1" 2>/dev/null; do
         mnt=${mounts[RANDOM % 5]}
-        kill -STOP "$(worker_of "$(mount_pid "$mnt")")"
+        freeze "$(worker_of "$(mount_pid "$mnt")")"
         printf -v pause '0.%03d' $((RANDOM % 800 + 100))
         sleep "$pause" # how long it stands still
         kill -CONT "$(worker_of "$(mount_pid "$mnt")")"

@@ -55,7 +55,7 @@ mkfifo "$WORK/go"
 ) &
 reader=$!
 eventually test -e "$WORK/opened" || fail "the files are not opened"
-kill -STOP "$(worker_of "$(mount_pid "$B")")"
+freeze "$(worker_of "$(mount_pid "$B")")"
 stop_pactd
 start_pactd
 eventually eval "cat '$WORK/sample-1' >'$A/large/log'" || fail "no write after the restart"

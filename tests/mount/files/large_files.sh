@@ -70,7 +70,7 @@ cp "$b/team/file" "$WORK/before"
 reader=$!
 eventually test -e "$WORK/opened" || fail "the file is not opened"
 worker=$(worker_of "$(mount_pid "$b")")
-kill -STOP "$worker"
+freeze "$worker"
 stop_replica 1
 start_replica 1 --history 1h
 eventually cp "$WORK/first" "$a/team/file" || fail "no write after the restart"

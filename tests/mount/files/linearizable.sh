@@ -70,7 +70,7 @@ for ((round = 1; round <= rounds; round++)); do
     sync "$WORK/s$L" "$WORK/l$L" || fail "the mounts of the leader do not answer"
     asleep=("$(worker_of "$(mount_pid "$WORK/l$L")")" "$(worker_of "$(mount_pid "$WORK/s$L")")" "${REPLICA_PIDS[L]}")
     ((round % 2)) || asleep=("${asleep[2]}" "${asleep[0]}" "${asleep[1]}")
-    kill -STOP "${asleep[@]}"
+    freeze "${asleep[@]}"
     for pid in "${asleep[@]}"; do eventually stopped "$pid"; done
     cat "$WORK/l$L/value" >"$WORK/linearizable" 2>"$WORK/error" &
     readers=($!)

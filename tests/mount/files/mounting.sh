@@ -37,7 +37,7 @@ eventually not kill -0 "$captured"
 
 echo "# an autofs at its place (x-systemd.automount) lets nobody pass but the process group of who mounts"
 group_of() { ps -o pgid= -p "$(pgrep -f -- "^pactfs-worker $WORK/captured ")"; }
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 "$pactfs" "$SERVERS" "$WORK/captured" &
 caller=$!
 eventually group_of || fail "no worker begins"
@@ -98,7 +98,7 @@ done
 echo "# one that ends late"
 start_mount "$mnt"
 late=$(mount_pid "$mnt") device=$(stat -c %d "$mnt")
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 umount -l "$mnt"
 kill "$late"
 check "it waits for its session to be closed" kill -0 "$late"
@@ -289,7 +289,7 @@ echo "# a dead mount is started again, and its replica is slow to answer"
 worker=$(worker_of "$(mount_pid "$a")")
 kill_hard "$(mount_pid "$a")"
 check "its worker goes with it" eventually not kill -0 "$worker"
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 "$PACT_BIN/pactfs" "$SERVERS" "$a" -f 2>"$WORK/again.log" &
 MOUNT_PIDS[$a]=$!
 begun() { worker_of "$(mount_pid "$a")" >/dev/null; }

@@ -10,7 +10,7 @@ mkdir "$A/d"
 
 # The stopped replica receives the requests, and applies them when it continues.
 create_late() { # NAME
-    kill -STOP "$PACTD_PID"
+    freeze "$PACTD_PID"
     not touch "$A/d/$1" 2>"$WORK/error" && grep -q 'timed out' "$WORK/error"
 }
 same_names() { sync "$A" "$B" && [[ $(ls "$A/d") == "$(ls "$B/d")" ]]; }

@@ -85,14 +85,14 @@ pass "without a replica: $interrupted calls interrupted and not done, the slowes
 
 echo "# sent"
 mount_anew
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 begin mkdir "$a/%/sent" 1
 eventually grep -q '^in_flight 4$' "$a/.pact/session" || fail "they are not in flight"
 sleep 1
 kill -CONT "$PACTD_PID"
 await
 check "their results end them" test "$(figure 'done')$(figure interrupted)" == 40
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 begin mkdir "$a/%/late" 1
 await
 kill -CONT "$PACTD_PID"

@@ -34,7 +34,7 @@ is_sent() { value_of "$1/.pact/session" in_flight && ((VALUE > 0)); }
 is_one_of_both() { cmp -s "$WORK/by-a" "$WORK/result" || cmp "$WORK/by-b" "$WORK/result"; }
 for round in 1 2 3; do
     cp "$WORK/first" "$A/file" && sync "$B" && cat "$A/file" "$B/file" >/dev/null
-    kill -STOP "${REPLICA_PIDS[1]}"
+    freeze "${REPLICA_PIDS[1]}"
     cat "$WORK/by-a" >"$A/file" &
     one=$!
     cat "$WORK/by-b" >"$B/file" &

@@ -45,7 +45,7 @@ read -r _ <&"${HOLDER[0]}"
 echo second >"$there/file"
 sync "$here"
 worker=$(worker_of "$(mount_pid "$here")")
-kill -STOP "$worker"
+freeze "$worker"
 stop_pactd
 start_pactd
 eventually rm "$there/file" || fail "the file cannot be removed"

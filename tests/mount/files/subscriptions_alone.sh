@@ -49,7 +49,7 @@ overtaken() {
     exec 9<&-
     rm -rf "$B"/moving && mkdir -p "$B"/moving/{old,other} && sync "$A" && exec 9<"$A/moving/old" || return 1
     ls "$A/moving/other"
-    kill -STOP "${REPLICA_PIDS[slow]}"
+    freeze "${REPLICA_PIDS[slow]}"
     "$@" 2>"$WORK/said" &
     eventually asked && mv "$B/moving/old" "$B/moving/new" && mkdir "$B/moving/old" && moved=0
     kill -CONT "${REPLICA_PIDS[slow]}"

@@ -127,7 +127,7 @@ sync "$a"
 eventually grep -qx 'events_pending 0' "$a/.pact/session" || fail "not all is announced"
 : >"$WORK/events"
 : >"$WORK/names"
-kill -STOP "$(mount_pid "$a")" # no other is started before we say so
+freeze "$(mount_pid "$a")" # no other is started before we say so
 kill_worker
 rm "$b/kept/gone"
 mv "$b/kept/old" "$b/kept/new"
@@ -317,7 +317,7 @@ for ((i = 0; i < 3; i++)); do
 done
 check "an embedded replica comes back with the worker" test "$(find "$a/embedded" -mindepth 1 | wc -l)" == 6
 stop_mount "$b"
-kill -STOP "$(mount_pid "$a")" # no other is started before we say so
+freeze "$(mount_pid "$a")" # no other is started before we say so
 kill_worker
 mv "$DATA" "$DATA.away"
 : >"$DATA"

@@ -55,7 +55,7 @@ expire() {
     worker=$(worker_of "$(mount_pid "$WORK/brief")")
     mkdir "$WORK/brief/{ephemeral}alive"
     sync "$WORK/near"
-    kill -STOP "$worker"
+    freeze "$worker"
     eventually not test -e "$WORK/near/alive"
     kill -CONT "$worker"
     eventually mkdir "$WORK/brief/again"

@@ -68,7 +68,7 @@ change_late() {
     touch "$WORK/b/lagging" "$WORK/b/next"
     sync "$WORK/a"
     stat "$WORK/a/lagging" >/dev/null
-    kill -STOP "$worker"
+    freeze "$worker"
     "${@:2}"
     echo "$1" >&"${changer[1]}"
     eventually waits_in "$changer_pid" request_wait_answer || fail "the call does not wait for the mount"

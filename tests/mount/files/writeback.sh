@@ -143,7 +143,7 @@ eventually test -e "$WORK/made"
 victims=("$(mount_pid "$WORK/c")" "$(worker_of "$(mount_pid "$WORK/c")")")
 sync "$b"
 check "takes its name at first" not mkdir "$b/e/half"
-kill -STOP "${victims[@]}"
+freeze "${victims[@]}"
 check "but is shown to all, and not only when its session ends" eventually test -e "$b/e/half"
 kill -CONT "${victims[@]}"
 : >"$WORK/go"

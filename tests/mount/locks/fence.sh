@@ -98,7 +98,7 @@ register() {
 expire() {
     local before
     before=$(value "$a" session)
-    kill -STOP "$(worker_of "$daemon")"
+    freeze "$(worker_of "$daemon")"
     one_ends
     check "it expires: all that was held is free" eventually eval '[[ ! -e $b/owned && ! -e $b/made && ! -e $b/parents && ! -e $b/served ]]'
     kill -CONT "$(worker_of "$daemon")"
@@ -230,7 +230,7 @@ until [[ $(fenced "$@") == 0 ]]; do sleep 0.05; done
 bash -c 'mkdir "$1/{owner=$$}contained" && exec sleep 1000' _ "$2" &
 until [[ -d $2/contained ]]; do sleep 0.05; done
 first=$(head -n 2 "$2/.pact/session")
-kill -STOP "$(worker_of "$daemon")"
+freeze "$(worker_of "$daemon")"
 while [[ -e $3/contained ]]; do sleep 0.05; done
 kill -CONT "$(worker_of "$daemon")"
 while value_of "$2/.pact/session" fenced && ((VALUE == 0)); do :; done

@@ -40,7 +40,7 @@ holder=$!
 eventually grep -q held "$WORK/holder"
 check "others are not fenced by a lock that is held" answers OK mkdir "$a/others"
 before=$(value "$a" session)
-kill -STOP "$(worker_of "$daemon")"
+freeze "$(worker_of "$daemon")"
 check "another host gets it when the session is over" flock -w 60 "$b/lock" true
 check "what had an owner is gone, too" eventually eval '[[ ! -e $b/one && ! -e $b/two && ! -e $b/policy/three ]]'
 kill -CONT "$(worker_of "$daemon")"

@@ -124,7 +124,7 @@ eventually lines 1 waits
 hold_flock here "$m1/l2"
 eventually lines 2 waits
 before=$(token "$m3/data")
-kill -STOP "$(worker_of "$daemon")"
+freeze "$(worker_of "$daemon")"
 check "another host gets the lock when the session is over" flock -w 60 "$m2/data" sh -c "getfattr --absolute-names --only-values -n user.pact.lock_zxid $m2/data >$WORK/after; echo theirs >$m2/data"
 check "with a larger token" test "$(<"$WORK/after")" -gt "$before"
 check "its waiter, too" eventually got there

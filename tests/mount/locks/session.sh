@@ -43,7 +43,7 @@ holder() {
 check "files are open, with staged writes" holder OK :
 before=$(session)
 
-kill -STOP "$(worker_of "$daemon")" # as a host that went silent
+freeze "$(worker_of "$daemon")" # as a host that went silent
 check "the session expires" eventually not test -e "$b/here"
 kill -CONT "$(worker_of "$daemon")"
 check "a new one begins by itself" eventually other_session "$before"

@@ -34,7 +34,7 @@ bystander=$!
 eventually eval '[[ -d $b/owned && $(tail -n 1 "$WORK/holder") == OK && $(tail -n 1 "$WORK/bystander") == OK ]]' || fail "nobody holds anything"
 exec {kept}<"$b/owned" # else the kernel may forget it, and only a replica could tell of it again
 before=$(events)
-for i in 1 2 3; do kill -STOP "${REPLICA_PIDS[$i]}"; done
+for i in 1 2 3; do freeze "${REPLICA_PIDS[$i]}"; done
 check "it is suspended" eventually is "$a" state suspended
 check "which is an event" eventually eval '(($(events) > before))'
 check "reads go on" test -d "$a/owned"

@@ -60,7 +60,7 @@ accepted() { [[ $(ss -Htnp state established "sport = :$http" | grep -c "pid=$PA
 fill_and_stop() {
     local i fd
     for ((i = 0; i < 64; i++)); do exec {fd}<>"/dev/tcp/127.0.0.1/$http"; done
-    eventually accepted && kill -STOP "$PACTD_PID"
+    eventually accepted && freeze "$PACTD_PID"
 }
 check "64 connections take all the room" eval '(fill_and_stop)'
 kill -CONT "$PACTD_PID"

@@ -13,7 +13,7 @@ has_saved_all() { grep -q '^members = 1=.*,2=.*,3=[^,]*/voter' "$(etc "$1")/pact
 become_one() {
     stop_mount "$mnt"
     for id in 3 2; do
-        check "host $id leaves" set_up $id leave --delete-data
+        check "host $id leaves" set_up "$id" leave --delete-data
         ended "${REPLICA_PIDS[id]}" "replica $id"
         unset "REPLICA_PIDS[id]"
     done

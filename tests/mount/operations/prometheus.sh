@@ -71,7 +71,7 @@ check "the dashboard has the cluster" test "$(panel Cluster)" == "$(status_of 1 
 
 echo "# faults"
 follower=$(($(leader) % 3 + 1))
-kill -STOP "${REPLICA_PIDS[follower]}"
+freeze "${REPLICA_PIDS[follower]}"
 raises "a silent member is named" "PactfsMemberUnreachable $follower" "PactfsReplicaDown $(at $follower)"
 check "the dashboard counts one unreachable member" test "$(panel 'Unreachable members')" == ': 1'
 check "the member keeps one series on each replica" \

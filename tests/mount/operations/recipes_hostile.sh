@@ -57,7 +57,7 @@ for recipe in queue-lock shared-lock semaphore leader-election; do
     check "one waits" eventually holders session-$recipe 2
 done
 worker=$(worker_of "$(mount_pid "$WORK/m3")")
-kill -STOP "$worker"
+freeze "$worker"
 for recipe in queue-lock shared-lock semaphore leader-election; do
     check "$recipe: its mount is silent: the place goes" eventually holders session-$recipe 1
 done

@@ -70,7 +70,7 @@ RemainAfterExit=yes
 ExecStart=mkdir /mnt/pact/made-at-once
 END
 start_pactd --key "$WORK/etc/pactfs/replica.key"
-kill -STOP "$PACTD_PID" # This delays the start of the mount.
+freeze "$PACTD_PID" # This delays the start of the mount.
 echo "PACTFS_SERVERS=$SERVERS" >"$WORK/etc/pactfs/mount"
 boot || { sed 's/^/# /' "$WORK/systemd.log" && leave_out "systemd cannot run in a namespace here" && finish; }
 

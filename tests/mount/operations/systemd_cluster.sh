@@ -31,6 +31,7 @@ have_votes() { [[ $(voters "$1") == "$*" ]]; }
 logged() { on "$1" pactctl log /app/config | tee /dev/stderr | grep -qE "$2"; }
 stage() { echo "# $SECONDS s: $1"; }
 
+# shellcheck disable=SC2016 # The host's shell expands the command.
 has_left() {
     on "$1" sh -ec '! mountpoint -q /mnt/pact && test "$(ls /etc/pactfs)" = pactd.conf' &&
         [[ $(on "$1" systemctl show --value --property ActiveState,UnitFileState pactd pactfs@mnt-pact | xargs) == \
@@ -130,6 +131,7 @@ writer_goes_on "at first"
 
 stage "a host is revoked"
 revoke=$(manual '^pactctl host revoke')
+# shellcheck disable=SC2029 # The command comes from the manual on this side.
 check "the cluster lists host 5" grep -q '^host5 ' <(ssh b "$(manual '^pactctl hosts')")
 check "host 5 is revoked" ssh b "${revoke/laptop/host5}"
 check "host 5 can no longer write" not on 5 timeout 3 mkdir /mnt/pact/revoked

@@ -38,7 +38,7 @@ check "without space it fails" full
 check "and leaves the last one as it was" is_untouched
 
 # This backup is killed halfway. No replica answers, so the backup has begun and is waiting.
-for pid in "${REPLICA_PIDS[@]}"; do kill -STOP "$pid"; done
+for pid in "${REPLICA_PIDS[@]}"; do freeze "$pid"; done
 "$PACT_BIN/pactctl" -s "$SERVERS" --key "$KEYS/mount.key" backup "$backup" &
 killed=$!
 eventually test -e "$backup.partial" || fail "it does not begin"

@@ -17,7 +17,7 @@ healthy 0 "healthy: replica $first leads, 3 of 3 members can be reached"
 check "as JSON" grep -qxE "\{\"healthy\":true,\"leader\":$first,\"epoch\":[0-9]+,\"members\":3,\"reachable\":3\}" <(ctl health --json)
 
 echo "# the leader stops answering, and another one leads"
-kill -STOP "${REPLICA_PIDS[first]}"
+freeze "${REPLICA_PIDS[first]}"
 another_leads() { ctl health | grep 'leads' | grep -qv "replica $first leads"; }
 check "healthy again" eventually another_leads
 kill -CONT "${REPLICA_PIDS[first]}"

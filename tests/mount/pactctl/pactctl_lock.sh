@@ -125,7 +125,7 @@ check "the lock of the killed one goes with its session" ctl lock -w 60 /l true
 # This command ignores SIGTERM, and has started a child.
 begin /l sh -c "trap '' TERM; sleep 1000 & echo \$\$ \$! >'$WORK/go'; wait; sleep 1000" 2>"$WORK/lost"
 read -r child grandchild <"$WORK/go"
-kill -STOP "$PACTD_PID"
+freeze "$PACTD_PID"
 ends 1 "$PID"
 kill -CONT "$PACTD_PID"
 check "  it says why" grep -qx 'pactctl: /l: the session was lost: sh is ended' "$WORK/lost"

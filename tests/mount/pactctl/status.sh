@@ -74,7 +74,7 @@ check "with a quorum, no word of it" not grep -q QUORUM <("$PACT_BIN/pactctl" -s
 check "as JSON, it is there" grep -q '"quorum":true' <(ctl --json status)
 
 echo "# a follower that stands still"
-kill -STOP "${REPLICA_PIDS[G]}"
+freeze "${REPLICA_PIDS[G]}"
 for i in {21..40}; do mkdir "$WORK/l/d$i"; done
 missed() { member_says "$G" role unreachable "$(leader)" && member_says "$G" lag null "$(leader)"; }
 check "the leader does not reach it, and cannot say how far it lags" eventually missed

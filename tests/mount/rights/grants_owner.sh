@@ -79,7 +79,7 @@ goes "a worker that was replaced"
 
 own team/leader
 stop_replica 1
-kill -STOP "$(worker_of "$(mount_pid "$team")")"
+freeze "$(worker_of "$(mount_pid "$team")")"
 start_replica 1
 eventually mv "$all/team/leader" "$all/away" || fail "the replica does not come back"
 kill -CONT "$(worker_of "$(mount_pid "$team")")"

@@ -23,7 +23,7 @@ check "a mount has not all of it" test "$(sed -n 's/^names //p' "$old/.pact/sess
 # The mount is stopped together with its replica. After seeing a later zxid elsewhere, the mount would rightly refuse
 # this replica.
 stopped=("$(worker_of "$(mount_pid "$old")")" "${REPLICA_PIDS[3]}")
-kill -STOP "${stopped[@]}"
+freeze "${stopped[@]}"
 all=$SERVERS SERVERS=127.0.0.1:${CLIENT_PORTS[1]},127.0.0.1:${CLIENT_PORTS[2]}
 check "a key is revoked" ctl revoke left
 kill_replica 1

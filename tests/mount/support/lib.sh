@@ -165,6 +165,14 @@ value_of() {
     return 1
 }
 
+# freeze PID...: stops the processes. All their threads run on until one thread has taken the signal, so it waits for that.
+freeze() {
+    local pid
+    kill -STOP "$@"
+    for pid; do eventually has_stopped_thread "$pid" || fail "process $pid does not stop"; done
+}
+has_stopped_thread() { grep -qs '^State:.[TtZ]' /proc/"$1"/task/*/status || [[ ! -e /proc/$1 ]]; }
+
 eventually() {
     local deadline=$((SECONDS + ${PATIENCE:-60})) ms=10
     until "$@" >/dev/null 2>&1; do

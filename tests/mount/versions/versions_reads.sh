@@ -101,7 +101,7 @@ if needs resent_calls; then
     exec 3<"$B/dir/stays"
     watch_paths "$B/dir/changes"
     worker=$(worker_of "$(mount_pid "$B")")
-    kill -STOP "$worker"
+    freeze "$worker"
     echo after >"$A/dir/changes" && rm "$A/dir/goes"
     kill -9 "$worker"
     eventually grep 'a new worker' "$B.log" || fail "no new worker"
@@ -118,7 +118,7 @@ echo "# an outage"
 cat "$file" >/dev/null
 stop_pactd
 check "what was read, and what keep= names, can be read" eval 'shows "$file" "a longer text" && shows "$B/kept/file" one'
-kill -STOP "$(worker_of "$(mount_pid "$B")")"
+freeze "$(worker_of "$(mount_pid "$B")")"
 start_pactd --history 1h
 eventually eval 'echo missed >"$A/dir/sub/file"' || fail "no write"
 kill -CONT "$(worker_of "$(mount_pid "$B")")"

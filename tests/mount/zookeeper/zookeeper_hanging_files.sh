@@ -29,7 +29,7 @@ zk alice tls "$certificates/ours.pem" >/dev/null
 echo "# the files change, and then their file system hangs"
 install_certificate second
 touch "$files/replica.key"
-kill -STOP "$worker"
+freeze "$worker"
 eventually grep -q "^State:.T" "/proc/$worker/status" || fail "the worker does not stop"
 is "a client connects" new alice connect "$secure"
 is "to the old certificate" "first TLSv1.3" alice server
