@@ -296,8 +296,8 @@ static int measure_gap(const char *servers, double seconds)
 /* A client that finds no server tries again after a pause that grows: a new one each time is faster. */
 static int first_set(const char *server)
 {
-    for (int tries = 0; tries < 3000; tries++) {
-        zhandle_t *zk = try_connect(server, 20);
+    for (int tries = 0; tries < 400; tries++) {
+        zhandle_t *zk = try_connect(server, tries < 200 ? 20 : 2000); /* A far server needs several round trips. */
         if (zk == NULL)
             continue;
         make(zk, "/first");
