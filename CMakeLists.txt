@@ -158,7 +158,7 @@ pact_library(pact_zk_convert replica/zk/convert pact_jute pact_load PkgConfig::O
 pact_library(pact_zk_watch replica/zk/watch pact_zk_convert)
 pact_library(pact_zk replica/zk pact_zk_watch)
 pact_library(pact_zk_sasl replica/zk/sasl pact_zk PkgConfig::SASL)
-pact_library(pact_zk_port replica/zk/port pact_zk PkgConfig::UV)
+pact_library(pact_zk_port replica/zk/port pact_zk pact_os PkgConfig::UV)
 
 pact_library(pact_runtime_core replica/runtime/core pact_zab pact_view pact_store pact_net PkgConfig::UV)
 pact_library(pact_runtime_history replica/runtime/history pact_runtime_core pact_backup pact_zk_convert)

@@ -136,7 +136,7 @@ target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_replica)
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
 # What counts milliseconds or takes both processors has them for itself.
-set(alone catchup crash failover netns storm)
+set(alone catchup crash failover fleet netns storm)
 # These count the names that a mount has kept.
 set(counts_kept caches close_to_open mounting versions_reads)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see

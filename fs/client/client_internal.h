@@ -26,7 +26,7 @@ enum {
     CLIENT_DIAL_TRIPS = 5,    /* or after so many of the last link's round trips: see patience_ms */
     CLIENT_AVOID_MS = 500,    /* and tried again after this, if others are there */
     CLIENT_WATCH_MS = 50,     /* with several servers: how often a link that is up is looked at, for its silence */
-    CLIENT_SILENCE_MS = 1000, /* … and of own running time, until a silent one is left (LINK_PING_MS is half of it) */
+    CLIENT_SILENCE_MS = 1000, /* … and of own running time, until a silent one is left (about two LINK_PING_MS) */
     CLIENT_SLEEP_MS = 1000,   /* the longest sleep */
 };
 

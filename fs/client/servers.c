@@ -123,11 +123,24 @@ void servers_visit(struct servers *servers, const char *address)
     make_current(servers, server);
 }
 
+/* If not all members fit into a list, those that the client has already come first. They may be the near ones. */
+static void choose_members(const struct servers *known, const struct message_member *members, size_t count,
+                           struct servers *to)
+{
+    *to = (struct servers){0};
+    for (size_t k = 0; k < known->count && count > LIMIT_SERVERS; k++)
+        for (size_t i = 0; i < count; i++)
+            if (bytes_are(members[i].address, known->list[k].address))
+                keep_address(to, members[i].address);
+    for (size_t i = 0; i < count; i++)
+        keep_address(to, members[i].address);
+}
+
 void servers_follow(struct servers *servers, const struct message_member *members, size_t count)
 {
     struct servers next;
     bool matches = false;
-    servers_of_members(&next, members, count);
+    choose_members(servers, members, count, &next);
     for (size_t i = 0; i < next.count; i++) {
         const struct server_entry *known = find_server(servers, next.list[i].address);
         matches |= known != NULL && !known->gone;

@@ -126,9 +126,10 @@
 #define LIMIT_TEXT_BYTES          1024u        /* a text for people: why refused, a role, an address */
 #define LIMIT_LINK_QUEUE_BYTES    (16u * MIB)  /* messages that wait for credit; overflow resets the link */
 #define LIMIT_LINK_QUEUE_MESSAGES 16384u
-#define LIMIT_LINKS               1024u              /* links of one principal to one replica */
-#define LIMIT_HANDSHAKES          1024u              /* links that have not shown a key yet */
-#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* connections to a replica's port, with or without a link */
+#define LIMIT_LINKS               16384u             /* links of one principal to one replica */
+#define LIMIT_HANDSHAKES          4096u              /* links, and connections, that have not shown a key yet */
+#define LIMIT_CONNECTIONS         (2u * LIMIT_LINKS) /* connections to the port for mounts, with or without a link */
+#define LIMIT_PEER_CONNECTIONS    2048u              /* connections to the port for other replicas */
 #define LIMIT_SUBSCRIPTIONS       8192u              /* the directories and znodes that one mount subscribes to */
 #define LIMIT_SERVERS             16u                /* addresses in a mount's server list */
 #define LIMIT_HOST_NAMES          256u               /* host names whose addresses a process remembers */
@@ -138,7 +139,7 @@
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
 #define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
 #define LINK_ACK_MS               20u                /* what was received is acknowledged at the latest after this */
-#define LINK_PING_MS              500u               /* a quiet link is pinged this often */
+#define LINK_PING_MS              550u               /* a quiet link is pinged this often; heartbeats come sooner */
 #define LINK_SILENCE_MS           3000u              /* a link that has been silent this long is down */
 #define LINK_HANDSHAKE_MS         1000u              /* a handshake not finished by then is begun again */
 
@@ -151,17 +152,21 @@
 
 /* The ensemble. */
 #define LIMIT_REPLICAS       7u  /* that vote */
-#define LIMIT_ENSEMBLE       16u /* members of an ensemble, observers included */
+#define LIMIT_ENSEMBLE       64u /* members of an ensemble, observers included */
 #define LIMIT_REPLICA_ID     255u
-#define LIMIT_ENSEMBLE_BYTES (4u * KIB) /* the list of members as text */
-#define LIMIT_HEARTBEATS     4096u      /* sessions in one message between replicas */
-#define ZAB_PING_MS          30u        /* the leader pings this often */
-#define ZAB_SILENCE_MS       150u       /* a replica's own running time until a silent peer counts as down */
-#define ZAB_PATIENCE         4u         /* the most by which false alarms multiply that time */
+#define LIMIT_ENSEMBLE_BYTES (20u * KIB) /* the list of members as text */
+#define LIMIT_HEARTBEATS     4096u       /* sessions in one message between replicas */
+#define ZAB_PING_MS          30u         /* the leader pings this often */
+#define ZAB_SILENCE_MS       150u        /* a replica's own running time until a silent peer counts as down */
+#define ZAB_PATIENCE         4u          /* the most by which false alarms multiply that time */
 #define ZAB_VOTE_MS          20u   /* an election waits this long for better votes, unless all reachable have voted */
 #define ZAB_PHASE_MS         1000u /* discovery and synchronisation without progress are given up after this */
 #define CLOCK_STEP_MS        500u  /* a clock that moves by more at once has jumped: TTLs do not follow */
 #define CLOCK_AGREE_MS       1000u /* clocks that differ by more disagree */
+
+/* The list of members before state version 14. Earlier releases cannot read a longer list. */
+#define LIMIT_SMALL_ENSEMBLE       16u
+#define LIMIT_SMALL_ENSEMBLE_BYTES (4u * KIB)
 
 /* The port for ZooKeeper's clients. */
 #define LIMIT_CLIENT_REQUESTS       1024u        /* unanswered requests of one connection */

@@ -37,7 +37,7 @@ struct limiter {
     bool starved;      /* nanomsg lacked a descriptor before this sweep. */
     uint64_t accepted; /* nanomsg's count when the last sweep began */
     size_t count;      /* the connections that this sweep has found, or that the last sweep has left */
-    struct accepted connections[LIMIT_CONNECTIONS + 1];
+    struct accepted connections[LIMIT_PEER_CONNECTIONS + 1];
 };
 
 static int open_spare(void)
@@ -56,7 +56,7 @@ struct limiter *limiter_new(const struct addresses *bound)
     limiter->bound = bound;
     limiter->descriptors = descriptors;
     limiter->spare = open_spare();
-    limiter->max = (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 4);
+    limiter->max = (size_t)number_min(LIMIT_PEER_CONNECTIONS, limit.rlim_cur / 4);
     limiter_reset(limiter);
     return limiter;
 }

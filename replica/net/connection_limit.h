@@ -6,8 +6,8 @@
  * among the process's descriptors and shuts some of them down, which nanomsg treats as a hang-up. The limiter never
  * reads, writes, accepts on or closes those sockets.
  *
- *  1. At most LIMIT_CONNECTIONS are kept, and at most a quarter of the process's descriptors. Beyond that, those that
- *     have been idle longest are shut down until an eighth of the room is free. Links in use send pings, so they stay.
+ *  1. At most LIMIT_PEER_CONNECTIONS are kept, and at most a quarter of the process's descriptors. Beyond that, those
+ *     that have been idle longest are shut down until an eighth of the room is free. Links in use send pings and stay.
  *  2. If nanomsg lacks a descriptor, a spare one is freed for it. Connections that have sent no message at all, or none
  *     for LINK_SILENCE_MS, are shut down.
  *  3. TCP keepalive ends the connections of hosts that have disappeared.

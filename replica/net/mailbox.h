@@ -8,7 +8,7 @@
 enum {
     MAILBOX_MESSAGE_BYTES = LIMIT_FRAME_BYTES + 32, /* A longer message ends its connection. */
     /* nanomsg leaks some broken connections. If it counts more than this many in all, every connection is closed. */
-    MAILBOX_REMEMBERED_MAX = 4 * LIMIT_CONNECTIONS,
+    MAILBOX_REMEMBERED_MAX = 4 * LIMIT_PEER_CONNECTIONS,
 };
 
 struct mailbox;

@@ -1,5 +1,7 @@
 #include "replica/net/port.h"
 #include "proto/base/hash_table.h"
+#include "proto/base/memory.h"
+#include "proto/base/timer_wheel.h"
 #include "replica/net/link/frame.h"
 #include "replica/net/link/seal.h"
 #include "replica/net/link/window.h"
@@ -8,6 +10,14 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
+
+/* The peers of one connection. There are several if a nanomsg device is in between. */
+struct carrier {
+    uint8_t id[SP_ID_BYTES];
+    struct peer *peers; /* a utlist, oldest first; never empty */
+    UT_hash_handle hh;
+};
 
 /* A peer is known by the route its frames come by, so by its connection. It is made by a HELLO and freed in `tend`
  * once its link is CLOSED: never while a function of its link runs. */
@@ -19,6 +29,9 @@ struct peer {
     bool up;    /* up() was called, down() not yet */
     bool closing;
     uint64_t close_by_ms; /* if closing: at the latest then, whatever the peer has acknowledged */
+    struct timer timer;   /* for the next `tend` */
+    struct carrier *carrier;
+    struct peer *prev, *next; /* of the carrier */
     UT_hash_handle hh;
 };
 
@@ -29,10 +42,10 @@ struct port {
     struct port_events events;
     struct peer *peers;
     struct window_budget budget;
-    size_t up_count;  /* of the peers; the others have not shown a key */
-    bool untidy;      /* a peer is closed or closing */
-    uint64_t next_ms; /* when the first link wants its tick */
-    uint64_t now_ms;  /* of the frames being received */
+    size_t up_count; /* of the peers; the others have not shown a key */
+    struct carrier *carriers;
+    struct timer_wheel timers; /* With it, the cost of a call does not grow with the number of peers. */
+    uint64_t now_ms;           /* of the frames being received */
 };
 
 /* --- events of a peer's link --- */
@@ -41,6 +54,11 @@ static void on_port_send(void *arg, const void *frame, size_t len)
 {
     const struct peer *peer = arg;
     sp_send(peer->port->sp, &peer->route, frame, len);
+}
+
+static void tend_by(struct peer *peer, uint64_t due_ms)
+{
+    timer_wheel_advance(&peer->port->timers, &peer->timer, due_ms);
 }
 
 static bool admits_key(const struct port *port, uint64_t key)
@@ -62,7 +80,7 @@ static void on_port_up(void *arg)
     struct peer *peer = arg;
     if (!admits_key(peer->port, link_key(peer->link))) {
         link_close(peer->link, peer->port->now_ms);
-        peer->port->untidy = true;
+        tend_by(peer, 0);
         return;
     }
     set_up(peer, true);
@@ -73,7 +91,7 @@ static void on_port_down(void *arg, int code)
 {
     struct peer *peer = arg;
     struct port *port = peer->port;
-    port->untidy = true;
+    tend_by(peer, 0);
     if (!peer->up) {
         if (port->events.refused != NULL)
             port->events.refused(port->events.arg, code);
@@ -127,7 +145,15 @@ int port_open(const char *const *addresses, size_t count, const struct link_keys
 
 static void free_peer(struct peer *peer)
 {
-    HASH_DEL(peer->port->peers, peer);
+    struct port *port = peer->port;
+    struct carrier *carrier = peer->carrier;
+    DL_DELETE(carrier->peers, peer);
+    if (carrier->peers == NULL) {
+        HASH_DEL(port->carriers, carrier);
+        free(carrier);
+    }
+    timer_wheel_cancel(&port->timers, &peer->timer);
+    HASH_DEL(port->peers, peer);
     link_free(peer->link);
     free(peer);
 }
@@ -139,7 +165,7 @@ void port_close(struct port *port)
     struct peer *peer, *next;
     HASH_ITER(hh, port->peers, peer, next)
     {
-        link_close(peer->link, port->next_ms);
+        link_close(peer->link, port->now_ms);
         free_peer(peer);
     }
     sp_close(port->sp);
@@ -151,8 +177,11 @@ void port_set_keys(struct port *port, const struct link_keys *keys, uint64_t now
 {
     struct peer *peer, *next;
     port->keys = *keys;
-    HASH_ITER(hh, port->peers, peer, next) link_set_keys(peer->link, keys, now_ms);
-    port->next_ms = now_ms;
+    HASH_ITER(hh, port->peers, peer, next)
+    {
+        link_set_keys(peer->link, keys, now_ms);
+        tend_by(peer, 0);
+    }
 }
 
 uint16_t port_number(const struct port *port)
@@ -166,6 +195,24 @@ int port_fd(const struct port *port)
 }
 
 /* --- receiving --- */
+
+static struct carrier *find_carrier(const struct port *port, const struct route *route)
+{
+    struct carrier *carrier;
+    HASH_FIND(hh, port->carriers, route->at, SP_ID_BYTES, carrier);
+    return carrier;
+}
+
+static void join_carrier(struct peer *peer)
+{
+    peer->carrier = find_carrier(peer->port, &peer->route);
+    if (peer->carrier == NULL) {
+        peer->carrier = mem_new(sizeof *peer->carrier);
+        memcpy(peer->carrier->id, peer->route.at, SP_ID_BYTES);
+        HASH_ADD(hh, peer->port->carriers, id, SP_ID_BYTES, peer->carrier);
+    }
+    DL_APPEND(peer->carrier->peers, peer);
+}
 
 static struct peer *new_peer(struct port *port, const struct route *route)
 {
@@ -182,7 +229,9 @@ static struct peer *new_peer(struct port *port, const struct route *route)
         return NULL;
     }
     link_share_budget(peer->link, &port->budget);
-    port->untidy = true; /* if the HELLO is not accepted */
+    join_carrier(peer);
+    peer->timer.owner = peer;
+    tend_by(peer, 0); /* if the HELLO is not accepted */
     HASH_ADD_KEYPTR(hh, port->peers, peer->route.at, peer->route.len, peer);
     return peer;
 }
@@ -245,11 +294,11 @@ static struct peer *peer_of(struct port *port, const struct route *route, const 
 /* The connection has ended, and with it the links that came over it. */
 static void lose_connection(struct port *port, const struct route *connection, uint64_t now_ms)
 {
-    struct peer *peer, *next;
-    HASH_ITER(hh, port->peers, peer, next)
-    if (memcmp(peer->route.at, connection->at, connection->len) == 0)
+    const struct carrier *carrier = find_carrier(port, connection);
+    for (struct peer *peer = carrier != NULL ? carrier->peers : NULL; peer != NULL; peer = peer->next) {
         link_carrier_lost(peer->link, now_ms);
-    port->untidy = true;
+        tend_by(peer, 0);
+    }
 }
 
 /* Receives up to `budget` frames (0: all); true: frames may be left. */
@@ -265,10 +314,10 @@ static bool drain_port(struct port *port, uint64_t now_ms, size_t budget)
         if (event == SP_DOWN)
             lose_connection(port, &route, now_ms);
         struct peer *peer = event == SP_FRAME ? peer_of(port, &route, frame, len) : NULL;
-        if (peer != NULL)
-            link_receive(peer->link, frame, len, now_ms);
-        if (port->next_ms > now_ms + LINK_ACK_MS)
-            port->next_ms = now_ms + LINK_ACK_MS;
+        if (peer == NULL)
+            continue;
+        link_receive(peer->link, frame, len, now_ms);
+        tend_by(peer, peer->closing ? 0 : now_ms + LINK_ACK_MS);
     }
     return true;
 }
@@ -281,32 +330,25 @@ static void finish_closing(struct peer *peer, uint64_t now_ms)
     on_port_down(peer, ERR_OK);
 }
 
-/* Ticks every link and frees the peers whose link is closed. */
-static void tend(struct port *port, uint64_t now_ms)
+/* Ticks the peer's link, and frees the peer if the link is closed. */
+static void tend(struct peer *peer, uint64_t now_ms)
 {
-    struct peer *peer, *next;
-    port->untidy = false;
-    port->next_ms = now_ms + LINK_PING_MS;
-    HASH_ITER(hh, port->peers, peer, next)
-    {
-        const uint64_t tick_ms = link_tick(peer->link, now_ms);
-        if (tick_ms < port->next_ms)
-            port->next_ms = tick_ms;
-        if (peer->closing)
-            finish_closing(peer, now_ms);
-        port->untidy |= peer->closing;
-        if (link_state(peer->link) == LINK_CLOSED)
-            free_peer(peer);
-    }
+    const uint64_t tick_ms = link_tick(peer->link, now_ms);
+    if (peer->closing)
+        finish_closing(peer, now_ms);
+    if (link_state(peer->link) == LINK_CLOSED)
+        free_peer(peer);
+    else
+        tend_by(peer, tick_ms);
 }
 
 uint64_t port_run(struct port *port, uint64_t now_ms, size_t budget, bool *more)
 {
     port->now_ms = now_ms;
     *more = drain_port(port, now_ms, budget);
-    if (port->untidy || now_ms >= port->next_ms)
-        tend(port, now_ms);
-    return port->next_ms;
+    for (struct peer *peer; (peer = timer_wheel_take(&port->timers, now_ms)) != NULL;)
+        tend(peer, now_ms);
+    return timer_wheel_next_ms(&port->timers);
 }
 
 /* --- peers --- */
@@ -342,7 +384,7 @@ void peer_close(struct peer *peer, uint64_t now_ms)
         return;
     peer->closing = true;
     peer->close_by_ms = now_ms + LINK_SILENCE_MS;
-    peer->port->untidy = true;
+    tend_by(peer, 0);
 }
 
 void peer_set_data(struct peer *peer, void *data)

@@ -77,6 +77,18 @@ int sp_fd(const struct sp *sp)
 
 /* --- connections --- */
 
+static void set_stranger(struct sp *sp, struct connection *connection, bool is_stranger)
+{
+    if (is_stranger == connection->is_stranger)
+        return;
+    if (is_stranger)
+        DL_APPEND(sp->strangers, connection);
+    else
+        DL_DELETE(sp->strangers, connection);
+    connection->is_stranger = is_stranger;
+    sp->stranger_count = is_stranger ? sp->stranger_count + 1 : sp->stranger_count - 1;
+}
+
 static struct connection *add_connection(struct sp *sp, int fd, enum connection_state state)
 {
     struct connection *connection = calloc(1, sizeof *connection);
@@ -98,6 +110,7 @@ void connection_end(struct sp *sp, struct connection *connection)
 {
     if (sp->reading == connection)
         sp->reading = NULL;
+    set_stranger(sp, connection, false);
     HASH_DEL(sp->connections, connection);
     close(connection->fd);
     free(connection->rest);
@@ -151,18 +164,13 @@ int sp_listen(struct sp *sp, const char *address, uint16_t *number, char *text, 
  * Makes room for one more connection by closing the oldest one that carries no link. A few such connections are always
  * allowed, or two handshakes at a full port would close each other. Returns whether a connection was closed.
  */
-static bool drop_unauthenticated(struct sp *sp)
+static bool drop_unauthenticated(struct sp *sp, bool is_short)
 {
-    struct connection *oldest = NULL;
-    size_t unauthenticated = 0;
-    if (HASH_COUNT(sp->connections) < descriptors_for_mounts())
+    struct connection *oldest = sp->strangers;
+    const bool is_full = is_short || HASH_COUNT(sp->connections) >= descriptors_for_mounts();
+    if (sp->stranger_count < (is_full ? SP_UNAUTHENTICATED : LIMIT_HANDSHAKES))
         return false;
-    for (struct connection *at = sp->connections; at != NULL && unauthenticated < SP_UNAUTHENTICATED; at = at->hh.next)
-        if (at->links == 0 && !at->dropped && unauthenticated++ == 0)
-            oldest = at;
-    if (unauthenticated < SP_UNAUTHENTICATED)
-        return false;
-    oldest->dropped = true;
+    set_stranger(sp, oldest, false);
     shutdown(oldest->fd, SHUT_RDWR);
     return true;
 }
@@ -171,8 +179,10 @@ void sp_count_link(struct sp *sp, const struct route *route, bool up)
 {
     struct connection *connection;
     HASH_FIND(hh, sp->connections, route->at, SP_ID_BYTES, connection);
-    if (connection != NULL)
-        connection->links = up ? connection->links + 1 : connection->links - 1;
+    if (connection == NULL)
+        return;
+    connection->links = up ? connection->links + 1 : connection->links - 1;
+    set_stranger(sp, connection, connection->links == 0);
 }
 
 void sp_route_address(const struct sp *sp, const struct route *route, char *to, size_t cap)
@@ -229,12 +239,16 @@ static bool accept_one(struct sp *sp, int listener)
         reject_connection(sp, listener);
     if (fd < 0)
         return false;
-    const bool dropped = drop_unauthenticated(sp);
-    struct connection *connection = may_connect(fd) ? add_connection(sp, fd, CONNECTION_GREETING) : NULL;
-    if (connection == NULL)
+    const bool is_short = descriptors_are_short(fd, DESCRIPTORS_LEFT_BY_MOUNTS);
+    const bool dropped = drop_unauthenticated(sp, is_short);
+    const bool is_taken = (!is_short || dropped) && may_connect(fd);
+    struct connection *connection = is_taken ? add_connection(sp, fd, CONNECTION_GREETING) : NULL;
+    if (connection == NULL) {
         close(fd);
-    else
+    } else {
+        set_stranger(sp, connection, true);
         greet(sp, connection);
+    }
     return !dropped; /* The dropped connection has to be closed first, or a flood would use up the descriptors. */
 }
 

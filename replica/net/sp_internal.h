@@ -27,13 +27,14 @@ struct connection {
     uint32_t id;
     int fd;
     enum connection_state state;
-    uint32_t links; /* the number of authenticated links (sp_count_link) */
-    bool dropped;   /* it was shut down to make room */
-    uint8_t *rest;  /* the beginning of a message whose end has not arrived */
+    uint32_t links;   /* the number of authenticated links (sp_count_link) */
+    bool is_stranger; /* It has no such link, and was not shut down to make room. */
+    uint8_t *rest;    /* the beginning of a message whose end has not arrived */
     size_t rest_len;
     uint8_t *unsent;
     size_t unsent_len, unsent_room;
     UT_hash_handle hh;
+    struct connection *prev, *next; /* among the strangers */
 };
 
 struct listener {
@@ -46,6 +47,8 @@ struct sp {
     int epoll, spare; /* `spare` is closed to free a descriptor when none is left. */
     struct listener *listeners;
     struct connection *connections; /* by id */
+    struct connection *strangers;   /* a utlist, oldest first */
+    size_t stranger_count;
     uint32_t last_id;
 
     struct address to; /* the address to which a REQ connects */

@@ -30,10 +30,30 @@ int descriptors_allow(char *text, size_t text_len)
                      (unsigned long long)limit.rlim_max, DESCRIPTORS_LEAST);
 }
 
-/* The port for ZooKeeper's clients leaves half of a low limit, and at least 4,096 of a high one. */
-size_t descriptors_for_mounts(void)
+static uint64_t allowed(void)
 {
     struct rlimit limit = {0};
     getrlimit(RLIMIT_NOFILE, &limit);
-    return (size_t)number_min(LIMIT_CONNECTIONS, limit.rlim_cur / 2 - limit.rlim_cur / 8);
+    return limit.rlim_cur;
+}
+
+size_t descriptors_for_mounts(void)
+{
+    const uint64_t all = allowed();
+    if (all < 2 * DESCRIPTORS_OF_OTHERS)
+        return (size_t)(all / 2 - all / 8);
+    return (size_t)number_min(LIMIT_CONNECTIONS, all - DESCRIPTORS_OF_OTHERS);
+}
+
+size_t descriptors_for_zookeeper(void)
+{
+    const uint64_t all = allowed();
+    return (size_t)(all >= 2 * DESCRIPTORS_OF_OTHERS ? all - DESCRIPTORS_OF_OTHERS : all / 2);
+}
+
+/* The kernel gives out the lowest free number, so the number tells how many descriptors are open at least. */
+bool descriptors_are_short(int newest, size_t reserve)
+{
+    const uint64_t all = allowed();
+    return all >= 2 * DESCRIPTORS_OF_OTHERS && (uint64_t)newest >= all - reserve;
 }

@@ -2,6 +2,7 @@
 #ifndef PACT_DESCRIPTORS_H
 #define PACT_DESCRIPTORS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Opens /dev/null for each of the descriptors 0, 1 and 2 that is closed. Otherwise a log or a socket could become
@@ -15,8 +16,15 @@ enum { DESCRIPTORS_LEAST = 128 }; /* one of seven replicas has 40 before the fir
  * would inherit the limit. Returns ERR_OK, or ERR_TOO_MANY with a message if the limit is below DESCRIPTORS_LEAST. */
 int descriptors_allow(char *text, size_t text_len);
 
-/* Returns how many connections the port for mounts can have without taking descriptors from ZooKeeper's clients, other
- * replicas or files. */
+/* With a high limit, each port for clients may have all but DESCRIPTORS_OF_OTHERS. A low limit is divided instead. */
+enum { DESCRIPTORS_OF_OTHERS = 4096 };
+/* These return how many connections the port for mounts, and the port for ZooKeeper's clients, may have. */
 size_t descriptors_for_mounts(void);
+size_t descriptors_for_zookeeper(void);
+
+/* Both ports together must leave descriptors to files and other replicas. ZooKeeper's clients leave some to mounts. */
+enum { DESCRIPTORS_LEFT_BY_MOUNTS = 1024, DESCRIPTORS_LEFT_BY_ZOOKEEPER = 2048 };
+/* Returns whether `newest`, which was just opened, is among the last `reserve` descriptors of a high limit. */
+bool descriptors_are_short(int newest, size_t reserve);
 
 #endif

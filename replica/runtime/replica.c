@@ -77,7 +77,8 @@ static void turn(struct replica *replica)
     more |= zk_run(replica);
     more |= attach_pump(replica, &due_ms);
     peers_flush(replica);
-    more |= replica->ensemble.event_count > 0 || (replica->serving && replica->leader.queries.fresh);
+    more |= replica->ensemble.event_count > 0;
+    due_ms = number_min(due_ms, leader_queries_due_ms(replica));
     more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* appended after the sync */
     replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->ensemble.zab)));
 }

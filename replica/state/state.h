@@ -64,6 +64,7 @@ enum {
     STATE_VERSION_REOPENS = 14,      /* WRITE_REOPENS */
     STATE_VERSION_RESULTS = 14,      /* OP_RESULT */
     STATE_VERSION_CREDENTIALS = 14,  /* hosts and invitations: credential.h */
+    STATE_VERSION_LARGE_ENSEMBLE = 14,
 };
 
 struct state;

@@ -48,6 +48,7 @@ enum {
     SUBSCRIPTIONS_OWED_BYTES =
         /* for all subscribers together; beyond this, a subscriber that exceeds its share starts over */
     256 * 1024 * 1024,
+    SUBSCRIBER_SHARE_BYTES = 256 * 1024,
     SUBSCRIPTIONS_AHEAD_BYTES = 64 * 1024, /* the most that a listing prefetches */
 };
 

@@ -253,7 +253,7 @@ bool subscriber_lags(const struct subscriptions *subscriptions, const struct sub
 {
     size_t waits = subscriber->owed.len - subscriber->sent;
     return waits > SUBSCRIBER_OWED_BYTES + subscriber->missed_bytes ||
-           (subscriptions->owed > SUBSCRIPTIONS_OWED_BYTES && waits > SUBSCRIPTIONS_OWED_BYTES / LIMIT_LINKS);
+           (subscriptions->owed > SUBSCRIPTIONS_OWED_BYTES && waits > SUBSCRIBER_SHARE_BYTES);
 }
 
 /* --- steps --- */

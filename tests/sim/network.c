@@ -5,6 +5,8 @@
 
 #include "proto/base/number.h"
 
+enum { LOSS_NOTICED_MS = 500 }; /* The next heartbeat or ping shows that a frame was lost. */
+
 enum {
     REDIAL_US = 40 * MS,
     REGIONS_TRIP_US = 160 * MS,
@@ -375,7 +377,7 @@ void network_send(struct cluster *cluster, unsigned from, unsigned to, struct pa
                 (config->loss_per_10000 != 0 && pick(cluster, 10000) < config->loss_per_10000);
     if (lost) {
         if (!packet->urgent)
-            add(cluster, run_lost, to, from, event.tag, LINK_PING_MS * MS);
+            add(cluster, run_lost, to, from, event.tag, LOSS_NOTICED_MS * MS);
         packet_unref(packet);
         return;
     }

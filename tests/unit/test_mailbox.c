@@ -163,7 +163,7 @@ static void a_message_that_is_too_long_ends_its_connection_alone(void **state)
 /* One sender keeps talking while a quarter more than `most` others connect and stay silent. */
 static void crowd_in(size_t most)
 {
-    static int idle[2 * LIMIT_CONNECTIONS];
+    static int idle[2 * LIMIT_PEER_CONNECTIONS];
     const size_t count = most + most / 4;
     const int live = join();
     for (size_t i = 0; i < count; i++) {
@@ -185,12 +185,12 @@ static void crowd_in(size_t most)
 static void the_most_silent_connections_make_room(void **state)
 {
     (void)state;
-    if (usual.rlim_cur < 4 * (rlim_t)LIMIT_CONNECTIONS) {
+    if (usual.rlim_cur < 4 * (rlim_t)LIMIT_PEER_CONNECTIONS) {
         print_message("too few open files are allowed, so a lower bound applies\n");
         skip();
     }
     open_at("127.0.0.1:0");
-    crowd_in(LIMIT_CONNECTIONS);
+    crowd_in(LIMIT_PEER_CONNECTIONS);
 }
 
 static void connections_take_a_quarter_of_few_descriptors(void **state)

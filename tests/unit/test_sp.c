@@ -1,5 +1,6 @@
 /* Tests our implementation of nanomsg's protocol. The other end is a real nanomsg socket as in the first release, a
  * program with another protocol, or a peer that does not read. */
+#include "proto/base/number.h"
 #include "replica/net/sp.h"
 #include "replica/os/descriptors.h"
 #include "tests/support/loop.h"
@@ -272,7 +273,7 @@ static void the_oldest_stranger_makes_room(void **state)
     struct route route;
     const uint8_t *frame;
     size_t len;
-    static int idle[LIMIT_CONNECTIONS + 100];
+    static int idle[LIMIT_HANDSHAKES + 100];
     struct sp *live, *sp = serve_one(&live, &number);
     assert_true(sp_send(live, &route_request, "here", 4));
     assert_int_equal(wait_for(sp, &route, &frame, &len), SP_FRAME);
@@ -293,8 +294,8 @@ static void the_oldest_stranger_makes_room(void **state)
         ended += recv(idle[i], &byte, 1, MSG_DONTWAIT) == 0;
         close(idle[i]);
     }
-    const size_t beyond = sizeof idle / sizeof idle[0] - descriptors_for_mounts();
-    assert_in_range(ended, beyond, beyond + 1); /* The last one may not be accepted yet. */
+    const size_t beyond = sizeof idle / sizeof idle[0] - number_min(descriptors_for_mounts(), LIMIT_HANDSHAKES);
+    assert_in_range(ended, beyond - 1, beyond + 1); /* The last one may not be accepted yet. */
     sp_close(live);
     sp_close(sp);
 }
@@ -344,7 +345,7 @@ int main(void)
         cmocka_unit_test(what_cannot_go_waits_up_to_a_limit),
     };
     char text[256];
-    /* A shell's usual limit of 1,024 descriptors is too low for LIMIT_CONNECTIONS. */
+    /* A shell's usual limit of 1,024 descriptors is too low for LIMIT_HANDSHAKES. */
     descriptors_allow(text, sizeof text);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

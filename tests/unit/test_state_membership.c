@@ -74,6 +74,21 @@ static void test_members_come_and_go_in_order(void **unused)
     assert_int_equal(membership_votes(&members), 1);
 }
 
+static void test_the_longest_list_fits(void **unused)
+{
+    (void)unused;
+    struct membership members = {0}, again;
+    struct listed listed = {.place = {.peer_port = 65534, .client_port = 65535}};
+    char text[LIMIT_ENSEMBLE_BYTES];
+    memset(listed.place.host, 'h', sizeof listed.place.host - 1);
+    for (listed.id = LIMIT_REPLICA_ID; members.count < LIMIT_ENSEMBLE; listed.id--) {
+        listed.vote = members.count < LIMIT_REPLICAS ? MEMBER_VOTES : MEMBER_OBSERVES;
+        assert_true(membership_put(&members, &listed));
+    }
+    assert_int_equal(membership_read((struct bytes){text, membership_write(&members, text)}, &again), ERR_OK);
+    assert_int_equal(again.count, 64);
+}
+
 static int set_list(struct story *story, const char *list)
 {
     return story_apply(story, (struct request){.kind = OP_SET_MEMBERS, .set_members.list = text_of(list)});
@@ -148,8 +163,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_text_is_read_and_written),     cmocka_unit_test(test_other_texts_are_refused),
-        cmocka_unit_test(test_members_come_and_go_in_order), cmocka_unit_test(test_a_state_keeps_the_list),
-        cmocka_unit_test(test_a_session_gets_the_answer),
+        cmocka_unit_test(test_members_come_and_go_in_order), cmocka_unit_test(test_the_longest_list_fits),
+        cmocka_unit_test(test_a_state_keeps_the_list),       cmocka_unit_test(test_a_session_gets_the_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

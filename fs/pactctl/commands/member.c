@@ -95,7 +95,7 @@ const char *member_error_text(enum member_change change, int code)
     case ERR_NO_NODE:
         return "there is no member with this id";
     case ERR_TOO_MANY:
-        return "more members than an ensemble can have";
+        return "more members than an ensemble can have: 7 that vote, and 64 in all (16 until all are upgraded)";
     case ERR_BUSY:
         return "another change of the members is under way";
     case ERR_NO_QUORUM:

@@ -136,8 +136,8 @@ uint64_t link_received(const struct link *link); /* genuine frames, since it is 
 /* Returns the shortest recent time until a message was acknowledged, or UINT64_MAX if none was. It can exceed the round
  * trip by LINK_ACK_MS. */
 uint64_t link_trip_ms(const struct link *link);
-/* Returns the bytes that wait for credit, plus the unacknowledged bytes up to LIMIT_CREDIT_BYTES. So a producer that
- * keeps this number small still fills a wider window. */
+/* Returns the bytes that wait for credit, plus the unacknowledged bytes of link_send up to LIMIT_CREDIT_BYTES. So a
+ * producer that keeps this number small still fills a wider window. */
 size_t link_queued_bytes(const struct link *link);
 
 #endif

@@ -204,11 +204,12 @@ static bool credit(struct link *link, uint64_t acknowledged)
     return link->state == LINK_UP;
 }
 
-static void owe(struct link *link, size_t len)
+/* Unless it is `prompt`, the acknowledgement waits for the next frame, which is a ping at the latest. */
+static void owe(struct link *link, size_t len, bool prompt)
 {
     link->pieces_owed++;
     link->bytes_owed += len;
-    if (link->ack_due_ms == TIME_NEVER)
+    if (prompt && link->ack_due_ms == TIME_NEVER)
         link->ack_due_ms = link->now_ms + LINK_ACK_MS;
 }
 
@@ -222,17 +223,18 @@ static void dispatch_frame(struct link *link, const struct frame *frame, const u
 {
     switch (frame->type) {
     case FRAME_DATA:
-        owe(link, len);
+        owe(link, len, true);
         receive_data(link, body, len, frame->rest);
         pay(link);
         break;
     case FRAME_BATCH:
-        owe(link, len);
+        owe(link, len, true);
         receive_batch(link, body, len, frame->rest);
         pay(link);
         break;
     case FRAME_URGENT:
-        owe(link, len);
+        /* Heartbeats come often enough. An empty message is a probe, and asks for an answer. */
+        owe(link, len, len == 0);
         deliver(link, body, len);
         pay(link);
         break;

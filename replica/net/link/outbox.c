@@ -126,8 +126,6 @@ void outbox_acknowledged(struct outbox *outbox, uint64_t sequence, uint64_t now_
 
 size_t outbox_bytes(const struct outbox *outbox)
 {
-    size_t bytes = 0;
-    for (size_t i = 0; i < 2; i++)
-        bytes += outbox->lanes[i].bytes + (size_t)number_min(outbox->lanes[i].window.bytes, LIMIT_CREDIT_BYTES);
-    return bytes;
+    const struct lane *lanes = outbox->lanes;
+    return lanes[0].bytes + lanes[1].bytes + (size_t)number_min(lanes[0].window.bytes, LIMIT_CREDIT_BYTES);
 }

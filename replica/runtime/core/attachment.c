@@ -28,7 +28,7 @@ void attachment_leave(struct replica *replica, struct attachment *attachment)
 
 void attachment_refuse(struct replica *replica, struct attachment *attachment, int code, const char *text)
 {
-    struct message message = {.kind = MESSAGE_REFUSED, .refused = {code, {text, strlen(text)}}};
+    struct message message = {.kind = MESSAGE_REFUSED, .refused = {.code = code, .text = bytes_of_text(text)}};
     if (code == ERR_ACCESS)
         replica_denied(replica, "a mount is refused", text);
     else /* NO_QUORUM is frequent, so it is logged only for debugging. */
@@ -47,6 +47,7 @@ void attachment_wake(struct replica *replica, struct attachment *attachment)
     DL_DELETE(replica->mounts.idle, attachment);
     DL_APPEND(replica->mounts.attachments, attachment);
     attachment->is_idle = false;
+    replica->mounts.idle_count--;
 }
 
 void attachment_wake_all(struct replica *replica)
@@ -64,11 +65,9 @@ bool attachment_applies_only(const struct attachment *attachment, uint32_t versi
 size_t attach_count(const struct replica *replica)
 {
     const struct attachment *attachment;
-    size_t count = 0;
+    size_t count = replica->mounts.idle_count;
     DL_FOREACH(replica->mounts.attachments, attachment)
     count += attachment->state == ATTACHED;
-    DL_FOREACH(replica->mounts.idle, attachment)
-    count++;
     return count;
 }
 

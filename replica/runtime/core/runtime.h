@@ -77,6 +77,7 @@ struct attachment {
     uint64_t due_zxid;               /* the position that a view waits for */
     bool is_idle;                    /* It is in replica->mounts.idle. */
     bool reads;                      /* It is a read-only view, attached while there is no leader. */
+    struct leader_query *heartbeat;  /* its heartbeat that is not sent to the leader yet, or NULL */
     struct past *past;               /* the earlier state that is being built for it, or sent to it */
     struct pending_query *queries;   /* a utlist: queries.h */
     struct audit_follower *follower; /* gathers changes between its queries (audit_follow.h); or NULL */
@@ -97,7 +98,9 @@ struct leader_queries {
     struct leader_query *list; /* a utlist */
     size_t count;
     uint64_t last_token;
-    bool fresh;            /* Some queries are not sent yet. */
+    bool fresh;            /* Some queries must be sent in this turn. */
+    uint64_t asked_ms;     /* when the last queries were sent */
+    bool gathers;          /* Some heartbeats wait for others. */
     uint64_t awaited_zxid; /* No confirmed query can be answered before this is committed; 0: none waits. */
     uint64_t last_ticket;
     bool ticket_open; /* More callers may still share last_ticket. */
@@ -249,8 +252,11 @@ struct zookeeper_part {
 /* The part of struct replica for replica/runtime/mounts: the links of mounts and of pactctl. */
 struct mounts_part {
     struct port *port;
-    struct attachment *attachments;      /* a utlist of those that may have something to be sent */
-    struct attachment *idle;             /* a utlist of idle views, which a turn skips; see attachment_wake_all */
+    struct attachment *attachments; /* a utlist of those that may have something to be sent */
+    struct attachment *idle;        /* a utlist of idle views, which a turn skips; see attachment_wake_all */
+    size_t idle_count;
+    size_t link_count;                   /* of the links that are up */
+    struct principal_links *links;       /* the same for each principal (room.h) */
     struct subscriptions *subscriptions; /* the subscriptions of all views */
     struct removed *removed;             /* the parents of removed znodes (removed.h); NULL: none are known */
     struct stream_cache cache;

@@ -9,9 +9,9 @@
  * so, because they do not know its address. */
 static void explain_silence(const struct replica *replica, char *to, size_t to_len)
 {
-    char mute[8 * MEMBERS_MAX] = "";
+    char mute[5 * LIMIT_ENSEMBLE] = ""; /* Each id takes a blank and up to three digits. */
     size_t len = 0;
-    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+    for (size_t i = 0; i < replica->ensemble.member_count && len + sizeof " 255" <= sizeof mute; i++)
         if (mesh_is_mute(replica->ensemble.mesh, replica->ensemble.members[i]->id))
             len += (size_t)snprintf(mute + len, sizeof mute - len, " %u", replica->ensemble.members[i]->id);
     if (len > 0)

@@ -4,11 +4,15 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/runtime/core/attachment.h"
 
 /* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; a follower
  * sends one query of each kind per turn. Beyond this limit a query is dropped, which its sender tolerates. */
 enum { QUESTIONS_MAX = 65536 };
+/* Heartbeats wait for each other 1 ms for so many links, which saves rounds between the replicas. The answers must
+ * still come often enough to replace the link's pings. */
+enum { GATHER_LINKS = 64, GATHER_MAX_MS = 25 };
 #define TOKEN_CONFIRMED UINT64_MAX /* the token of all queries that wait only for the commit of their zxid */
 
 static void answer_committed(struct replica *replica);
@@ -23,12 +27,20 @@ static struct leader_query *add(struct replica *replica, enum leader_query_kind 
     query->attachment = attachment;
     DL_APPEND(queries->list, query);
     queries->count++;
-    queries->fresh = true;
+    queries->fresh |= kind != LEADER_QUERY_HEARTBEAT;
     return query;
+}
+
+/* A later heartbeat of the same mount must not change this query any more. */
+static void seal_query(const struct leader_query *query)
+{
+    if (query->attachment && query->attachment->heartbeat == query)
+        query->attachment->heartbeat = NULL;
 }
 
 static void forget(struct leader_queries *queries, struct leader_query *query)
 {
+    seal_query(query);
     DL_DELETE(queries->list, query);
     queries->count--;
     free(query->sessions);
@@ -41,16 +53,13 @@ static void forget(struct leader_queries *queries, struct leader_query *query)
 void leader_query_heartbeat(struct replica *replica, struct attachment *attachment,
                             const struct message_heartbeat *heartbeat)
 {
-    struct leader_query *query;
-    DL_FOREACH(replica->leader.queries.list, query)
-    {
-        if (query->kind == LEADER_QUERY_HEARTBEAT && query->attachment == attachment && query->token == 0)
-            break;
-    }
-    if (!query)
-        query = add(replica, LEADER_QUERY_HEARTBEAT, attachment);
-    if (query)
-        query->heartbeat = *heartbeat;
+    struct leader_queries *queries = &replica->leader.queries;
+    if (!attachment->heartbeat)
+        attachment->heartbeat = add(replica, LEADER_QUERY_HEARTBEAT, attachment);
+    if (!attachment->heartbeat)
+        return;
+    attachment->heartbeat->heartbeat = *heartbeat;
+    queries->gathers = true;
 }
 
 void leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
@@ -109,7 +118,7 @@ static void ask_leader(struct replica *replica, uint64_t token)
             continue;
         if (query->kind != LEADER_QUERY_HEARTBEAT)
             barrier = true;
-        else if (query->attachment->session && count < LIMIT_HEARTBEATS)
+        else if (query->attachment->session)
             sessions[count++] = query->attachment->session;
         beats |= query->kind == LEADER_QUERY_HEARTBEAT;
     }
@@ -123,20 +132,41 @@ static void ask_leader(struct replica *replica, uint64_t token)
     free(sessions);
 }
 
+uint64_t leader_queries_due_ms(const struct replica *replica)
+{
+    const struct leader_queries *queries = &replica->leader.queries;
+    if (!replica->serving || !(queries->fresh || queries->gathers))
+        return UINT64_MAX;
+    const uint64_t gather_ms = number_min(replica->mounts.link_count / GATHER_LINKS, GATHER_MAX_MS);
+    return queries->fresh || gather_ms == 0 ? 0 : queries->asked_ms + gather_ms;
+}
+
+/* Gives the token to the unsent queries. Heartbeats that do not fit into one message wait for the next turn. */
+static void give_token(struct leader_queries *queries, uint64_t token)
+{
+    struct leader_query *query;
+    size_t heartbeats = 0;
+    DL_FOREACH(queries->list, query)
+    {
+        if (query->token != 0 || (query->kind == LEADER_QUERY_HEARTBEAT && ++heartbeats > LIMIT_HEARTBEATS))
+            continue;
+        query->token = token;
+        seal_query(query);
+    }
+    queries->fresh = heartbeats > LIMIT_HEARTBEATS;
+    queries->gathers = queries->ticket_open = false;
+}
+
 void leader_queries_ask(struct replica *replica)
 {
     struct leader_queries *queries = &replica->leader.queries;
-    struct leader_query *query;
     answer_committed(replica);
-    if (!queries->fresh || !replica->serving)
+    const uint64_t due_ms = leader_queries_due_ms(replica);
+    if (due_ms == UINT64_MAX || due_ms > clock_ms())
         return;
-    queries->fresh = queries->ticket_open = false;
-    uint64_t token = ++queries->last_token;
-    DL_FOREACH(queries->list, query)
-    {
-        if (query->token == 0)
-            query->token = token;
-    }
+    const uint64_t token = ++queries->last_token;
+    queries->asked_ms = clock_ms();
+    give_token(queries, token);
     if (zab_role(replica->ensemble.zab) == ZAB_LEADING)
         replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_BARRIER, .token = token});
     else

@@ -53,6 +53,8 @@ void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag);
 
 /* Answers the queries whose commit has come, and sends those that were not sent yet. It runs at the end of a turn. */
 void leader_queries_ask(struct replica *replica);
+/* Returns when leader_queries_ask has queries to send (clock_ms): 0 for at once, and UINT64_MAX for never. */
+uint64_t leader_queries_due_ms(const struct replica *replica);
 /* Takes Zab's confirmation that this replica led. The commit point of `token` is `zxid`, once that is committed. */
 void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid);
 /* These two handle the leader's answers to this follower. */

@@ -134,7 +134,8 @@ static void mark_votes(const struct replica *replica, struct message_member *mem
 static size_t members_of(const struct replica *replica, struct message_member *members)
 {
     size_t count = 0;
-    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+    /* Replicas that are not members can be linked too, so there may be more than a status can list. */
+    for (size_t i = 0; i < replica->ensemble.member_count && count < LIMIT_MEMBERS - 1; i++)
         if (replica->ensemble.members[i]->leaving_ms == 0)
             fill_member(replica, replica->ensemble.members[i], &members[count++]);
     members[count++] = (struct message_member){.id = replica->id,

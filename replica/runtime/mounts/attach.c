@@ -15,6 +15,7 @@
 #include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/queries.h"
+#include "replica/runtime/mounts/room.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/runtime/zookeeper/zk.h"
 #include "replica/state/access/credentials.h"
@@ -317,6 +318,7 @@ static void make_idle(struct replica *replica, struct attachment *attachment)
     DL_DELETE(replica->mounts.attachments, attachment);
     DL_APPEND(replica->mounts.idle, attachment);
     attachment->is_idle = true;
+    replica->mounts.idle_count++;
 }
 
 /* --- a full disk, and a new or lost leader --- */
@@ -402,6 +404,8 @@ static void remove_attachment(struct replica *replica, struct attachment *attach
 {
     attach_left(replica, attachment);
     past_close(attachment->past);
+    if (attachment->peer) /* The port was closed, which tells nobody. */
+        room_count_link(replica, attachment->principal, false);
     DL_DELETE(replica->mounts.attachments, attachment);
     free(attachment);
 }

@@ -137,6 +137,7 @@ static void on_up(void *arg, struct peer *peer)
     attachment->replica = replica;
     attachment->peer = peer;
     principals_welcome(replica, attachment);
+    room_count_link(replica, attachment->principal, true);
     peer_set_data(peer, attachment);
     DL_APPEND(replica->mounts.attachments, attachment);
     report(REPORT_DEBUG, "a link came up");
@@ -151,6 +152,7 @@ static void on_down(void *arg, struct peer *peer, int code)
         return;
     attachment_wake(replica, attachment);
     attachment->peer = NULL;
+    room_count_link(replica, attachment->principal, false);
     attachment_leave(replica, attachment);
     report(REPORT_DEBUG, "a link went down: %s", error_text(code));
 }

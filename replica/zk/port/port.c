@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/resource.h>
 #include <unistd.h>
 #include <utlist.h>
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/os/descriptors.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
@@ -18,10 +18,9 @@
 #include "replica/zk/watch/visibility.h"
 
 enum {
-    BACKLOG = 4096,            /* The clients of a failed replica all connect at once. */
-    OTHERS_DESCRIPTORS = 4096, /* These are reserved for mounts, replicas and files. */
-    WATCH_SHARE = 4,           /* Watches may take a quarter of the replica's memory. */
-    BUFFER_SHARE = 8,          /* The buffers of all connections may take an eighth. */
+    BACKLOG = 4096,   /* The clients of a failed replica all connect at once. */
+    WATCH_SHARE = 4,  /* Watches may take a quarter of the replica's memory. */
+    BUFFER_SHARE = 8, /* The buffers of all connections may take an eighth. */
 };
 
 /* --- the run queue --- */
@@ -297,14 +296,6 @@ static void on_connection(uv_stream_t *stream, int status)
 
 /* --- opening and closing --- */
 
-static size_t clients_max(void)
-{
-    struct rlimit limit = {0};
-    getrlimit(RLIMIT_NOFILE, &limit);
-    const size_t all = (size_t)limit.rlim_cur;
-    return all >= 2 * OTHERS_DESCRIPTORS ? all - OTHERS_DESCRIPTORS : all / 2;
-}
-
 void zk_port_free_if_closed(struct zk_port *port)
 {
     if (!port->closing || port->handles > 0 || port->check || port->renewal || port->count > 0)
@@ -352,7 +343,7 @@ struct zk_port *zk_port_new(uv_loop_t *loop, const struct zk_host *host)
     struct zk_port *port = mem_new(sizeof *port);
     port->common.host = host;
     port->common.watches = watches_new();
-    port->max = port->max_by_files = clients_max();
+    port->max = port->max_by_files = descriptors_for_zookeeper();
     zk_port_set_buffer_limit(port, LIMIT_PORT_BUFFER_MAX_BYTES);
     port->handles = 3;
     port->epoll = epoll_create1(EPOLL_CLOEXEC);

@@ -12,6 +12,7 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
+#include "replica/os/descriptors.h"
 #include "replica/zk/port/port_internal.h"
 
 enum { KEEP_ALIVE_S = 60, TELL_FULL_MS = 60000 };
@@ -165,13 +166,16 @@ static void tell_full(struct zk_port *port)
 {
     const struct zk_host *host = port->common.host;
     const uint64_t now_ms = uv_now(port->tick.loop);
+    const bool is_full = port->count > port->max; /* Otherwise mounts have taken the descriptors. */
     char text[256];
     if (port->told_full_ms && now_ms - port->told_full_ms < TELL_FULL_MS)
         return;
     port->told_full_ms = now_ms;
-    snprintf(text, sizeof text, "%zu of ZooKeeper's clients are connected, and no more are taken: %s", port->max,
-             port->max < port->max_by_files ? "the replica has too little memory"
-                                            : "the limit of open files is too low (ulimit -n, LimitNOFILE=)");
+    snprintf(text, sizeof text, "%zu of ZooKeeper's clients are connected, and no more are taken: %s",
+             is_full ? port->max : port->count - 1,
+             is_full && port->max < port->max_by_files
+                 ? "the replica has too little memory"
+                 : "the limit of open files is too low (ulimit -n, LimitNOFILE=)");
     host->tell(host->arg, ZK_NEWS_FAULT, text);
 }
 
@@ -183,6 +187,13 @@ void zk_client_set_stranger(struct zk_client *client, bool is_stranger)
     else if (!is_stranger && client->is_stranger)
         DL_DELETE2(port->strangers, client, stranger_prev, stranger_next);
     client->is_stranger = is_stranger;
+}
+
+static bool takes_reserve(const struct zk_client *client)
+{
+    uv_os_fd_t fd;
+    return uv_fileno((const uv_handle_t *)&client->socket, &fd) == 0 &&
+           descriptors_are_short(fd, DESCRIPTORS_LEFT_BY_ZOOKEEPER);
 }
 
 /* If the port is full, the oldest connection without a session is closed. That may be the new one. */
@@ -202,7 +213,7 @@ void zk_client_accept(struct zk_listener *listener)
     zk_client_set_stranger(client, true);
     if (!accepted) {
         zk_client_close(client);
-    } else if (port->count > port->max) {
+    } else if (port->count > port->max || takes_reserve(client)) {
         tell_full(port);
         zk_client_close(port->strangers);
     }

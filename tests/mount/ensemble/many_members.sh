@@ -1,0 +1,37 @@
+#!/bin/bash
+# An ensemble takes more than 16 members, but not while its state version admits replicas of an earlier release.
+# shellcheck source=tests/mount/support/members.common
+. "$(dirname "$0")/../support/members.common"
+last=$(limit 64 17)
+version_is() { [[ $(ctl --json status) == *"\"state_version\":$1,"* ]]; }
+lists() { [[ $(status_of "$1" | grep -o '{"id":' | wc -l) == "$2" ]]; } # ID COUNT
+add_observer() {
+    place
+    newcomer "$1"
+    ctl member add "$1=$PLACE" --observer >"$WORK/added" 2>&1 || fail "replica $1 is not added: $(<"$WORK/added")"
+}
+
+start_ensemble 1 --state-version 13
+for id in {2..16}; do add_observer "$id"; done
+place
+check "at state version 13, a 17th member is refused" ctl_refuses "more members" 1 member add "17=$PLACE" --observer
+check "the list stays as it was" lists 1 16
+
+stop_replica 1
+start_replica 1
+eventually version_is "$(newest_version)" || fail "the state version is not raised"
+for ((id = 17; id <= last; id++)); do add_observer "$id"; done
+if ((last == 64)); then
+    place
+    check "a 65th member is refused" ctl_refuses "more members" 1 member add "65=$PLACE" --observer
+fi
+
+SERVERS=127.0.0.1:${CLIENT_PORTS[last]}
+check "the last member lists all $last" eventually lists "$last" "$last"
+start_mount "$mnt"
+echo 'from afar' >"$mnt/file"
+check "a write through that member reaches the leader" \
+    test "$(SERVERS=127.0.0.1:${CLIENT_PORTS[1]} ctl get /file)" = 'from afar'
+stop_mount "$mnt"
+stop_ensemble
+finish
