@@ -50,8 +50,10 @@ void calls_free(struct calls *calls)
 void calls_count(struct calls *calls, const void *request, size_t len)
 {
     const struct fuse_in_header *header = request;
-    if (len >= sizeof *header && header->opcode < KINDS)
-        atomic_fetch_add_explicit(&calls->count[header->opcode], 1, memory_order_relaxed);
+    if (len < sizeof *header || header->opcode >= KINDS)
+        return;
+    const uint32_t kind = header->opcode == FUSE_READDIRPLUS ? FUSE_READDIR : header->opcode;
+    atomic_fetch_add_explicit(&calls->count[kind], 1, memory_order_relaxed);
 }
 
 void calls_wrote(struct calls *calls, uint64_t ns)

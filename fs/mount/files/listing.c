@@ -1,5 +1,6 @@
 #include "fs/mount/files/listing.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,16 +44,40 @@ void listing_add(struct listing *listing, const char *name, fuse_ino_t ino, mode
     listing->len += len;
 }
 
-size_t listing_pack(fuse_req_t req, const struct listing *listing, size_t from, char *to, size_t size)
+const char *listing_at(const struct listing *listing, size_t index, struct fuse_entry_param *entry)
 {
-    size_t len = 0;
-    for (size_t i = from; i < listing->count; i++) {
-        const struct name *name = &listing->names[i];
-        struct stat attr = {.st_ino = name->ino, .st_mode = name->type};
-        size_t needed = fuse_add_direntry(req, to + len, size - len, listing->text + name->at, &attr, (off_t)(i + 1));
-        if (needed > size - len)
-            break;
-        len += needed;
-    }
-    return len;
+    if (!listing || index >= listing->count)
+        return NULL;
+    const struct name *name = &listing->names[index];
+    *entry = (struct fuse_entry_param){.attr = {.st_ino = name->ino, .st_mode = name->type}};
+    return listing->text + name->at;
+}
+
+struct listing_reply listing_reply_begin(fuse_req_t req, bool is_plus, size_t size)
+{
+    return (struct listing_reply){.req = req, .is_plus = is_plus, .buffer = mem_alloc(size), .size = size};
+}
+
+/* Without a buffer, libfuse only computes an entry's size. */
+bool listing_reply_fits(const struct listing_reply *reply, const char *name)
+{
+    const size_t needed = reply->is_plus ? fuse_add_direntry_plus(reply->req, NULL, 0, name, NULL, 0)
+                                         : fuse_add_direntry(reply->req, NULL, 0, name, NULL, 0);
+    return needed <= reply->size - reply->len;
+}
+
+void listing_reply_add(struct listing_reply *reply, const char *name, const struct fuse_entry_param *entry, off_t next)
+{
+    char *to = reply->buffer + reply->len;
+    const size_t room = reply->size - reply->len;
+    reply->len += reply->is_plus ? fuse_add_direntry_plus(reply->req, to, room, name, entry, next)
+                                 : fuse_add_direntry(reply->req, to, room, name, &entry->attr, next);
+    assert(reply->len <= reply->size);
+}
+
+bool listing_reply_send(struct listing_reply *reply)
+{
+    const bool is_sent = fuse_reply_buf(reply->req, reply->buffer, reply->len) == 0;
+    free(reply->buffer);
+    return is_sent;
 }

@@ -145,27 +145,86 @@ void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_names(req, ino, fi);
 }
 
-void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
+/* Returns the locked handle with its listing, which is new at offset 0. Otherwise replies with an error. */
+static struct handle *lock_listed(fuse_req_t req, fuse_ino_t ino, off_t offset, const struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
-    struct handle *handle = handle_lock(mount, fi->fh);
-    if (!handle || offset < 0) {
+    struct handle *handle = offset < 0 ? NULL : handle_lock(mount, fi->fh);
+    if (!handle) {
         reply_code(req, ERR_INVALID);
-        if (handle)
-            handle_unlock(handle);
-        return;
-    }
-    if (!offset || !handle->listing) {
+    } else if (!offset || !handle->listing) {
         listing_free(handle->listing);
         cache_begin_read(mount->cache);
         handle->listing = list_directory(mount, ino);
         cache_end_read(mount->cache);
     }
-    char *buffer = mem_alloc(size);
-    size_t len = handle->listing ? listing_pack(req, handle->listing, (size_t)offset, buffer, size) : 0;
+    return handle;
+}
+
+/* Replies with at most `most` entries without attributes, and unlocks the handle. */
+static void reply_names(struct listing_reply reply, struct handle *handle, size_t from, size_t most)
+{
+    struct fuse_entry_param entry;
+    for (size_t i = from; i - from < most; i++) {
+        const char *name = listing_at(handle->listing, i, &entry);
+        if (!name || !listing_reply_fits(&reply, name))
+            break;
+        listing_reply_add(&reply, name, &entry, (off_t)(i + 1));
+    }
     handle_unlock(handle);
-    fuse_reply_buf(req, buffer, len);
-    free(buffer);
+    listing_reply_send(&reply);
+}
+
+/* Replies with entries that save the kernel their lookups, and unlocks the handle. */
+static void reply_entries(struct listing_reply reply, struct handle *handle, size_t from, uint64_t directory)
+{
+    struct mount *mount = mount_of(reply.req); /* The reply frees the request. */
+    struct fuse_entry_param entry;
+    fuse_ino_t *counted = NULL;
+    size_t count = 0, capacity = 0;
+    cache_begin_read(mount->cache);
+    for (size_t i = from;; i++) {
+        const char *name = listing_at(handle->listing, i, &entry);
+        if (!name || !listing_reply_fits(&reply, name))
+            break;
+        if (lookup_listed_entry(reply.req, directory, name, &entry)) {
+            counted = mem_reserve(counted, &capacity, count + 1, sizeof *counted);
+            counted[count++] = entry.ino;
+        }
+        listing_reply_add(&reply, name, &entry, (off_t)(i + 1));
+    }
+    handle_unlock(handle);
+    if (!listing_reply_send(&reply))
+        for (size_t i = 0; i < count; i++)
+            inodes_count(mount->inodes, counted[i], -1);
+    cache_end_read(mount->cache);
+    free(counted);
+}
+
+void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
+{
+    struct handle *handle = lock_listed(req, ino, offset, fi);
+    if (handle)
+        reply_names(listing_reply_begin(req, false, size), handle, (size_t)offset, SIZE_MAX);
+}
+
+/* The kernel begins every listing with READDIRPLUS, and goes on with it only if the program looks up the names that it
+ * got. Attributes would double the time of a program that wants only names. So the first reply is short, and has none.
+ */
+void op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
+{
+    enum { FIRST_ENTRIES = 32 };
+    struct mount *mount = mount_of(req);
+    struct handle *handle = lock_listed(req, ino, offset, fi);
+    if (!handle)
+        return;
+    const struct listing_reply reply = listing_reply_begin(req, true, size);
+    if (offset == 0)
+        reply_names(reply, handle, 0, FIRST_ENTRIES);
+    else if (control_is(ino) || mount_ghost(mount, req))
+        reply_names(reply, handle, (size_t)offset, SIZE_MAX);
+    else
+        reply_entries(reply, handle, (size_t)offset, znode_of(mount, ino));
 }
 
 void op_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)

@@ -8,6 +8,7 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/control/control.h"
+#include "fs/mount/files/listing.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/past_access.h"
 #include "fs/mount/past/past.h"
@@ -202,24 +203,19 @@ static void answer_read(const struct past_call *call, const struct past_tree *tr
 static void answer_readdir(const struct past_call *call, const struct past_tree *tree)
 {
     struct query_item item;
+    struct fuse_entry_param entry = {0};
     fuse_ino_t ino;
-    size_t len = 0;
     if (!get_told(call, tree, &item))
         return;
-    char *buffer = mem_alloc(call->size);
+    struct listing_reply reply = listing_reply_begin(call->req, call->is_plus, call->size);
     for (uint64_t i = (uint64_t)call->offset;; i++) {
         const char *name = entry_at(call, tree, i, &ino);
-        struct stat attr;
-        if (!name)
+        if (!name || !listing_reply_fits(&reply, name))
             break;
-        get_attr_of(call, tree, ino, &attr);
-        const size_t needed = fuse_add_direntry(call->req, buffer + len, call->size - len, name, &attr, (off_t)(i + 1));
-        if (needed > call->size - len)
-            break;
-        len += needed;
+        get_attr_of(call, tree, ino, &entry.attr);
+        listing_reply_add(&reply, name, &entry, (off_t)(i + 1));
     }
-    fuse_reply_buf(call->req, buffer, len);
-    free(buffer);
+    listing_reply_send(&reply);
 }
 
 /* --- extended attributes --- */
@@ -360,6 +356,15 @@ static void route_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off
         living->readdir(req, ino, size, offset, fi);
 }
 
+static void route_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
+{
+    if (past_is(ino))
+        answer_call(&(struct past_call){
+            .req = req, .ino = ino, .answer = answer_readdir, .size = size, .offset = offset, .is_plus = true});
+    else
+        living->readdirplus(req, ino, size, offset, fi);
+}
+
 static void route_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct past_call call = {.req = req, .ino = ino, .answer = answer_getxattr, .size = size};
@@ -470,6 +475,7 @@ struct fuse_lowlevel_ops past_route(const struct fuse_lowlevel_ops *operations)
     routed.opendir = route_opendir;
     routed.read = route_read;
     routed.readdir = route_readdir;
+    routed.readdirplus = route_readdirplus;
     routed.getxattr = route_getxattr;
     routed.listxattr = route_listxattr;
     routed.flock = route_flock;

@@ -45,6 +45,7 @@ struct past_call {
     size_t size;
     off_t offset;
     int mask;
+    bool is_plus;   /* The call is READDIRPLUS. */
     bool is_lookup; /* The call looks up a moment. pasts_look_up sets this. */
 };
 

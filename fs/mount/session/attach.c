@@ -37,10 +37,12 @@ enum {
 static void on_init(void *arg, struct fuse_conn_info *conn)
 {
     (void)arg;
-    /* We ask for nothing that caches: no writeback, no readdirplus. Without asynchronous direct reads, io_uring would
-     * continue from the beginning of a file once it reaches the end. */
+    /* libfuse wants READDIRPLUS if the session has a handler for it. */
+    const unsigned plus = conn->want & (FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO);
+    /* We do not ask for the writeback cache. Without asynchronous direct reads, io_uring would continue from the
+     * beginning of a file once it reaches the end. */
     conn->want = conn->capable &
-                 (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_EXPORT_SUPPORT | FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO |
+                 (plus | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_EXPORT_SUPPORT | FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO |
                   FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
     conn->max_background = 64;
 }
@@ -99,6 +101,7 @@ static const struct fuse_lowlevel_ops operations = {
     .fsync = op_fsync,
     .opendir = op_opendir,
     .readdir = op_readdir,
+    .readdirplus = op_readdirplus,
     .releasedir = op_releasedir,
     .fsyncdir = op_fsyncdir,
     .statfs = op_statfs,
@@ -134,6 +137,12 @@ static char *join_options(const struct mount_options *options)
     return list;
 }
 
+/* Attributes in a listing help only a kernel that may cache them, and only if a lookup does nothing else. */
+static bool lists_attributes(const struct mount_options *options)
+{
+    return geteuid() == 0 && !options->versioned && !options->linearizable && !options->close_to_open;
+}
+
 struct fuse_session *attach_session(const struct mount_options *options, struct mount *mount)
 {
     char *list = join_options(options), *argv[] = {"pactfs", "-o", list, NULL};
@@ -142,7 +151,9 @@ struct fuse_session *attach_session(const struct mount_options *options, struct 
     announcing = announce_route(&operations);
     living = ghost_route(&announcing);
     ordinary = past_route(&living);
-    const struct fuse_lowlevel_ops routed = options->versioned ? version_route(&ordinary) : ordinary;
+    struct fuse_lowlevel_ops routed = options->versioned ? version_route(&ordinary) : ordinary;
+    if (!lists_attributes(options))
+        routed.readdirplus = NULL;
     struct fuse_session *session = fuse_session_new(&args, &routed, sizeof routed, mount);
     fuse_opt_free_args(&args);
     free(list);
