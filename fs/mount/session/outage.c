@@ -14,7 +14,7 @@ static void on_status(void *arg, const struct message_status *status)
     char why[NO_QUORUM_BYTES];
     if (!outage->since_ms)
         return;
-    if (!status && ++outage->silences == SILENCES)
+    if (!status && !outage->refused && ++outage->silences == SILENCES)
         log_line("no replica answers: see whether pactd runs, and whether this host reaches it");
     if (!status || status->leader)
         return;

@@ -12,6 +12,7 @@ struct outage {
     uint64_t asked_ms; /* when a replica was last asked for the reason */
     unsigned silences; /* how many of these questions had no answer */
     bool explained;    /* a replica's reason was logged */
+    bool refused;      /* The replicas refuse this mount, so they are not silent. The owner sets this. */
 };
 
 /* Call it at each turn of the client. It logs at most four lines for one outage. `outage` must outlive the client. */

@@ -234,10 +234,11 @@ static bool is_unreadable(const char *key_file, char *text, size_t text_len)
 /* Logs that no replica accepts the mount. During the start, the error is returned to the caller instead. */
 static void on_refused_mount(void *arg, int code)
 {
-    const struct serving *serving = arg;
+    struct serving *serving = arg;
     char wrong[512];
     if (!serving->in_use)
         return;
+    serving->outage.refused = true;
     if (code == ERR_BAD_KEY && is_unreadable(serving->options->key_file, wrong, sizeof wrong))
         log_at(LOG_ERR, "no replica takes this mount: %s, and its file cannot be used: %s", error_text(code), wrong);
     else
