@@ -230,7 +230,7 @@ until [[ $(fenced "$@") == 0 ]]; do sleep 0.05; done
 bash -c 'mkdir "$1/{owner=$$}contained" && exec sleep 1000' _ "$2" &
 until [[ -d $2/contained ]]; do sleep 0.05; done
 first=$(head -n 2 "$2/.pact/session")
-freeze "$(worker_of "$daemon")"
+kill -STOP "$(worker_of "$daemon")"
 while [[ -e $3/contained ]]; do sleep 0.05; done
 kill -CONT "$(worker_of "$daemon")"
 while value_of "$2/.pact/session" fenced && ((VALUE == 0)); do :; done
