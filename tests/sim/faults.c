@@ -80,6 +80,14 @@ static bool disk_may_go(struct cluster *cluster, const struct server *server)
     return lost < (cluster->server_count - 1) / 2;
 }
 
+/* A flipped bit goes unnoticed, so a replica without a vote could get one that no majority can spare. */
+static bool may_flip(struct cluster *cluster, const struct server *server)
+{
+    struct server_view view;
+    server_view(server, &view);
+    return disk_may_go(cluster, server) && (!cluster->options.members || members_vote(cluster, view.id));
+}
+
 static void wipe(struct cluster *cluster, struct server *server)
 {
     if (!disk_may_go(cluster, server))
@@ -138,7 +146,7 @@ static void trouble_server(struct cluster *cluster, enum fault fault)
         server_crash_at_effect(server, (unsigned)pick_between(cluster, 1, 40));
     else if (fault == PAUSE)
         pause(cluster, server);
-    else if (fault == FLIP && disk_may_go(cluster, server))
+    else if (fault == FLIP && may_flip(cluster, server))
         server_flip_bit(server);
     else if (fault == WIPE)
         wipe(cluster, server);

@@ -64,6 +64,14 @@ bool members_list(const struct cluster *cluster, uint32_t id)
     return membership_find(&members, id);
 }
 
+bool members_vote(const struct cluster *cluster, uint32_t id)
+{
+    struct membership members;
+    read_list(cluster, check_membership(cluster), &members);
+    const struct listed *listed = membership_find(&members, id);
+    return listed && listed->vote == MEMBER_VOTES;
+}
+
 /* --- the operator --- */
 
 /* An empty replica founds an ensemble if no member reaches it and all others in its list are empty too. The lists here

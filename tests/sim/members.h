@@ -7,6 +7,7 @@
 struct mount;
 void members_turn(struct mount *mount);                        /* asks for some changes of the list */
 bool members_list(const struct cluster *cluster, uint32_t id); /* whether the committed list has this replica */
+bool members_vote(const struct cluster *cluster, uint32_t id); /* whether this replica votes in that list */
 /* Gives a replica that starts the command line of any list that has been committed. */
 void members_choose_list(struct server *server);
 

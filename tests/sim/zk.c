@@ -40,6 +40,7 @@ struct connection {
 struct client {
     unsigned index;
     uint64_t session;               /* 0: none */
+    uint64_t session_zxid;          /* A replica that has applied this entry knows of the session. */
     uint64_t turn;                  /* the number of its newest connection */
     unsigned tried;                 /* the server that it has tried last */
     struct connection links[LINKS]; /* at turn % LINKS */
@@ -126,13 +127,25 @@ static void open_root(struct replica *replica)
         pipeline_propose_own(replica, &request);
 }
 
-static void begin_session(struct server *server, const struct client *client, const struct connection *link)
+/* The leader ignores a request to take a session that has ended. The port tells such a client by itself. */
+static bool has_expired(const struct replica *replica, const struct client *client, const struct connection *link)
+{
+    struct session_info info;
+    return link->stage == LINK_TAKING && link->session == client->session &&
+           state_zxid(replica->state) >= client->session_zxid && !state_session(replica->state, link->session, &info);
+}
+
+static void begin_session(struct server *server, struct client *client, struct connection *link)
 {
     struct request request = {.kind = OP_CREATE_SESSION};
     const struct bytes ids = {"ip:10.0.0.1", sizeof "ip:10.0.0.1"};
     const uint64_t mark = mark_of(client, link);
     open_root(server->replica);
-    if (link->stage == LINK_CREATING) {
+    if (has_expired(server->replica, client, link)) {
+        if (link == newest_link(client))
+            client->session = 0;
+        end_link(server->cluster, client, link);
+    } else if (link->stage == LINK_CREATING) {
         request.create_session = (struct op_create_session){.timeout_ms = 4000, .host = {"zk", 2}, .ids = ids};
         memcpy(request.create_session.nonce, &mark, sizeof mark);
         pipeline_propose_own(server->replica, &request);
@@ -176,8 +189,10 @@ static void open_link(struct server *server, struct client *client, struct conne
     link->stage = LINK_OPEN;
     link->session = session;
     link->number = info.last_number;
-    if (link == newest_link(client))
+    if (link == newest_link(client)) {
         client->session = session;
+        client->session_zxid = state_zxid(server->replica->state);
+    }
     trace(server->cluster, "%u: client %u has session %llu by its connection %llu", server->id, client->index,
           (unsigned long long)session, (unsigned long long)link->turn);
 }

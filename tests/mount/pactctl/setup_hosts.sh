@@ -70,6 +70,7 @@ mount_host 1
 echo data >"$WORK/mnt-laptop/file"
 exec {held}<"$WORK/mnt-laptop/file" && flock "$held"
 gives "sessions" true jq 'select(.host == "laptop") | .host_verified' < <(on 1 -j sessions)
+# shellcheck disable=SC2016 # The fields are those of awk.
 gives "the table of sessions" yes awk '$2 == "laptop" { print $NF }' < <(on 1 sessions)
 gives "log" "laptop true" jq -r 'select(.event == "created") | "\(.host) \(.host_verified)"' < <(on 1 -j log /file)
 check "the log has the join" grep -q ' joined laptop for mount ' <(on 1 log)
