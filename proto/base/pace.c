@@ -22,10 +22,15 @@ static void measure_base(struct pace *pace, uint64_t now_ms, uint64_t trip_ms, s
     pace->base_at_ms = now_ms;
 }
 
+static uint64_t queue_ms(uint64_t base_ms)
+{
+    return base_ms == 0 ? 0 : number_min(number_max(base_ms, PACE_WORK_MS), PACE_QUEUE_MS);
+}
+
 void pace_measure(struct pace *pace, uint64_t now_ms, uint64_t trip_ms, size_t flight_bytes)
 {
     measure_base(pace, now_ms, trip_ms, flight_bytes);
-    const uint64_t allowed_ms = pace->base_ms + number_min(pace->base_ms, PACE_QUEUE_MS);
+    const uint64_t allowed_ms = pace->base_ms + queue_ms(pace->base_ms);
     const uint64_t fitting_bytes = flight_bytes * allowed_ms / number_max(trip_ms, 1);
     /* A small flight that came through in time says nothing against a larger window. */
     if (trip_ms <= allowed_ms && fitting_bytes < pace->window_bytes)

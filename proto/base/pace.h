@@ -1,8 +1,9 @@
 /* pace.h - sizes a sender's window from the measured round trips.
  *
  * The shortest round trip is that of an empty path. The window is what the path delivers in twice that time, but in at
- * most PACE_QUEUE_MS more than that time. So the window doubles with each round trip until a queue forms, and the queue
- * stays short. A path with a round trip below a millisecond keeps the smallest window.
+ * least PACE_WORK_MS and at most PACE_QUEUE_MS more than that time. So the window doubles with each round trip
+ * until a queue forms, and the queue stays short. A path with a round trip below a millisecond keeps the smallest
+ * window.
  *
  * The code is pure. Times are milliseconds of any one clock. */
 #ifndef PACT_PACE_H
@@ -10,6 +11,9 @@
 
 #include <stddef.h>
 #include <stdint.h>
+
+/* On a short path, the work at both ends takes longer than the path, and must not pass for a queue. */
+enum { PACE_WORK_MS = 8 };
 
 struct pace {
     size_t least_bytes, most_bytes;

@@ -1,4 +1,5 @@
 /* How a link's window follows the path: it fills a long path, and keeps the queue of a slow path short. */
+#include "proto/base/number.h"
 #include "replica/net/link/frame.h"
 #include "replica/net/link/window.h"
 #include "tests/support/link_pair.h"
@@ -70,8 +71,8 @@ static void a_path_is_used_at_its_rate_with_a_short_queue(void **state)
         open_path(trip_ms, rate);
         transfer(bytes);
         assert_in_range(transfer(bytes), 1, bytes / rate * 11 / 10 + 1);
-        assert_in_range(heartbeat(), 1,
-                        trip_ms / 2 + LIMIT_CREDIT_BYTES / rate + (rate > 1000 ? trip_ms + 2 : PACE_QUEUE_MS));
+        const uint64_t queue_ms = rate > 1000 ? number_max(trip_ms, PACE_WORK_MS) + 2 : PACE_QUEUE_MS;
+        assert_in_range(heartbeat(), 1, trip_ms / 2 + LIMIT_CREDIT_BYTES / rate + queue_ms);
     }
 }
 
@@ -119,6 +120,17 @@ static void small_pieces_widen_the_window_and_a_pause_ends_that(void **state)
     window_clear(&window);
 }
 
+/* A small message takes 2 ms, and both ends together work 3 ms on any flight. */
+static void work_at_the_ends_of_a_short_path_is_no_queue(void **state)
+{
+    (void)state;
+    struct pace pace = pace_new(LIMIT_CREDIT_BYTES, LIMIT_WINDOW_BYTES);
+    pace_measure(&pace, 0, 2, 100);
+    for (uint64_t now_ms = 5; now_ms <= 20; now_ms += 5)
+        pace_measure(&pace, now_ms, 5, pace.window_bytes);
+    assert_true(pace.window_bytes >= 8 * LIMIT_CREDIT_BYTES);
+}
+
 static void windows_share_a_budget_and_each_keeps_its_credit(void **state)
 {
     (void)state;
@@ -149,6 +161,7 @@ int main(void)
         CASE(a_path_is_used_at_its_rate_with_a_short_queue),
         CASE(the_window_shrinks_when_the_path_slows_down),
         cmocka_unit_test(small_pieces_widen_the_window_and_a_pause_ends_that),
+        cmocka_unit_test(work_at_the_ends_of_a_short_path_is_no_queue),
         cmocka_unit_test(windows_share_a_budget_and_each_keeps_its_credit),
     };
     return cmocka_run_group_tests(tests, pair_setup_keys, NULL);
