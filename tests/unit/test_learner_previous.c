@@ -34,6 +34,7 @@ static void expect_previous(struct rig *rig)
     assert_int_equal(attach->nonce[0], 0xaa);
     assert_int_equal(attach->secret[15], 0xbb);
     assert_int_equal(attach->cluster[0], 5);
+    assert_int_equal(attach->bodies_from, 0); /* The replica must send the content of that session's late commits. */
 }
 
 /* From then on as without a previous one. */

@@ -17,6 +17,7 @@ void learner_previous_ask(const struct learner *learner, struct message_attach *
 {
     const struct client_identity *previous = &learner->previous;
     attach->session = previous->session;
+    attach->bodies_from = 0; /* That session's requests are gone here, but the replicas may still commit them. */
     memcpy(attach->nonce, previous->nonce, SESSION_NONCE_BYTES);
     memcpy(attach->secret, previous->secret, SESSION_SECRET_BYTES);
     memcpy(attach->cluster, previous->cluster, CLUSTER_ID_BYTES);
