@@ -64,6 +64,8 @@ static void run_judge(struct cluster *cluster, struct event *event)
 {
     unsigned well = (unsigned)event->tag;
     uint64_t committed = event->life;
+    if (cluster->options.members && !members_suffice(cluster, well))
+        return; /* A replica has lost its disk in the moment in which it got its vote. */
     for (unsigned i = 0; i < cluster->server_count; i++) {
         struct server_view view;
         if (!(well >> i & 1) || !members_list(cluster, i + 1))

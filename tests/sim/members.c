@@ -217,6 +217,28 @@ bool members_spare(struct cluster *cluster, uint32_t id)
     return spared;
 }
 
+static bool is_majority(const struct zab_list *list, unsigned set)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < list->count; i++)
+        count += set >> (list->voters[i].id - 1) & 1;
+    return 2 * count > list->count;
+}
+
+bool members_suffice(struct cluster *cluster, unsigned set)
+{
+    struct zab_list list;
+    find_voters(cluster, check_membership(cluster), &list);
+    bool suffice = is_majority(&list, set);
+    for (unsigned i = 0; i < cluster->server_count; i++) {
+        const struct items *log = server_log(cluster->servers[i]);
+        for (size_t k = 0; k < log->count && (set >> i & 1); k++)
+            if (log->list[k]->zxid > check_committed(cluster) && changed_by(cluster, log->list[k], &list))
+                suffice &= is_majority(&list, set);
+    }
+    return suffice;
+}
+
 static bool is_held(struct cluster *cluster, const struct zab_list *list, const struct item *item)
 {
     size_t holders = 0;

@@ -19,5 +19,7 @@ bool members_alone(struct cluster *cluster, uint32_t id);
 /* Returns whether this replica's disk may be lost without losing an acknowledged entry, under every list that may
  * count. */
 bool members_spare(struct cluster *cluster, uint32_t id);
+/* Returns whether the replicas of `set`, one bit for each index, are a majority under every list that may count. */
+bool members_suffice(struct cluster *cluster, unsigned set);
 
 #endif

@@ -25,6 +25,15 @@ static bool places(const struct change *change)
     return change->kind == CHANGE_CREATE || change->kind == CHANGE_DELETE || change->kind == CHANGE_RENAME;
 }
 
+/* One entry can move a directory out of a grant, change it there, and move it back. The key receives the removal and
+ * the creation. It must not learn the name that the directory had in between. */
+static bool is_changed_outside(const struct view_check *view, const struct change *change)
+{
+    const struct node *node = state_node(view->mirror, change->id);
+    return view->limited && change->node_kind == KIND_DIRECTORY && !places(change) && node &&
+           node_parent_id(node) != change->parent && !view_may_read(view, state_node(view->mirror, change->parent));
+}
+
 /* A user can subscribe to a file by a name that the user cannot list. Changes under other such names are then not
  * delivered. */
 static bool is_owed(const struct view_check *view, const struct change *change)
@@ -61,7 +70,7 @@ void told_applied(struct view_check *view)
             .zxid = state_zxid(view->mirror),
             .name = name_print(change->name),
             .to_name = name_print(change->to_name),
-            .owed = is_owed(view, change) || is_owed_by_other_name(view, change),
+            .owed = (is_owed(view, change) || is_owed_by_other_name(view, change)) && !is_changed_outside(view, change),
             .indirect = !view_holds(view, SUBSCRIBE_NAMES, change->parent),
             .owed_arrival = change->kind == CHANGE_RENAME && view_holds(view, SUBSCRIBE_NAMES, change->to_parent),
             .second = second};

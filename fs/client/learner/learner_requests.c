@@ -185,6 +185,8 @@ void requests_new_session(struct requests *requests)
 
 void requests_free(struct requests *requests)
 {
-    while (requests->first != NULL)
-        requests_remove(requests, requests->first);
+    for (struct pending *pending = requests->first, *next; pending != NULL; pending = next) {
+        next = pending->next;
+        requests_remove(requests, pending);
+    }
 }

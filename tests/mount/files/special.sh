@@ -7,7 +7,7 @@ start_pactd
 a=$WORK/a b=$WORK/b
 start_mount "$a"
 start_mount "$b"
-is() { [[ $(stat -c %F "$1") == "$2" ]]; }
+is() { sync "$b" && [[ $(stat -c %F "$1") == "$2" ]]; }
 seen() { grep -qx "$1" "$WORK/events"; }
 inotifywait -m --format '%e %f' "$b" >"$WORK/events" 2>"$WORK/watches" &
 watcher=$!

@@ -40,7 +40,9 @@ status_is 0 join_with once laptop
 on 1 invite --expires 1ms >"$WORK/expired"
 exits 1 "$used" join_with expired c
 exits 2 "--expires takes a duration" on 1 invite --expires soon
-id=$(on 1 -j invite --expires 1h | tee >(jq -r .invitation >"$WORK/withdrawn") | jq -r .id)
+on 1 -j invite --expires 1h >"$WORK/invited"
+jq -r .invitation "$WORK/invited" >"$WORK/withdrawn"
+id=$(jq -r .id "$WORK/invited")
 gives "the list has the open invitations" 2 invitations
 check "an invitation can be withdrawn" on 1 invitations withdraw "$id"
 exits 1 "$used" join_with withdrawn c
