@@ -358,10 +358,11 @@ static void test_a_name_that_passes_within_a_transaction_stays_secret(void **unu
     for (size_t i = 0; i < entry.count; i++)
         subscriber_show_change(&subscriber, run.state, &moments, &entry, i, &shown);
     assert_true(shown.count > 0);
-    for (size_t i = 0; i < shown.count; i++)
-        assert_string_not_equal(shown.list[i].name, "secret");
-    assert_int_equal(shown.list[0].kind, CHANGE_CREATE);
-    assert_string_equal(shown.list[0].name, "way");
+    for (size_t i = 0; i < shown.count; i++) {
+        const struct change *change = &shown.list[i];
+        assert_string_not_equal(change->name, "secret");
+        assert_true(i > 0 || (change->kind == CHANGE_CREATE && strcmp(change->name, "way") == 0));
+    }
     changes_free(&entry);
     changes_free(&shown);
     changes_free(&run.changes);
