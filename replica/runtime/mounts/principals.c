@@ -96,6 +96,15 @@ static bool is_named(const struct replica *replica, const struct attachment *att
     return state_principal(replica->state, attachment->principal, &info) && bytes_are(name, info.name);
 }
 
+/* A revoked host cannot reconnect to learn that its session has ended, so its last message must say that. The host then
+ * stops the holders of its locks at once. */
+static bool has_lost_session(const struct replica *replica, const struct attachment *attachment)
+{
+    struct session_info info;
+    return attachment->state == ATTACHED && state_session(replica->state, attachment->session, &info) &&
+           state_host_is_revoked(replica->state, &info);
+}
+
 /* Rechecks all links after an entry about the named principal. Rights change only with this entry, so a link may still
  * be sent what came before it. */
 static void look_at_links(struct replica *replica, struct bytes name)
@@ -110,7 +119,9 @@ static void look_at_links(struct replica *replica, struct bytes name)
         while (attachment->state == ATTACHED && /* Its last results are sent first. */
                (stream_pump(replica, &attachment->stream) || views_pump(replica, attachment)))
             continue;
-        if (!owner_of_key(replica, attachment->key, &principal))
+        if (has_lost_session(replica, attachment))
+            attachment_refuse(replica, attachment, ERR_SESSION_EXPIRED, "the host was revoked");
+        else if (!owner_of_key(replica, attachment->key, &principal))
             attachment_refuse(replica, attachment, ERR_BAD_KEY, "the key is no longer valid");
         else if (attachment->state != FRESH && principals_admit(replica, attachment, attachment->asked.view) &&
                  attachment->state == ATTACHED && is_named(replica, attachment, name) &&

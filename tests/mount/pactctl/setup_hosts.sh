@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../support/setup.common"
 
 join_with() { on "$2" join "${@:3}" - <"$WORK/$1"; } # INVITATION HOST [OPTION...]
-mount_host() { SERVERS=file:$WORK/$1/servers start_mount "$WORK/mnt-$1" -o "key=$WORK/$1/mount.key"; }
+mount_host() { SERVERS=file:$WORK/$1/servers start_mount "$WORK/mnt-$1" -o "key=$WORK/$1/mount.key" "${@:2}"; }
 row() { on 1 -j hosts | jq -r --arg name "$1" "select(.name == \$name) | $2"; } # NAME FILTER
 row_is() { [[ $(row "$1" "$2") == "$3" ]]; }
 session_of() { value_of "$WORK/mnt-$1/.pact/session" session && echo "$VALUE"; }
@@ -66,11 +66,13 @@ eventually have_voters 1 2 || fail "host 2 gets no vote"
 gives "the list knows the member" "member 2" row second '"\(.role) \(.replica)"'
 
 echo "# names that the cluster has verified"
-mount_host laptop
+mount_host laptop -o session_timeout=120s # That is longer than `eventually` waits.
 mount_host b
 mount_host 1
 echo data >"$WORK/mnt-laptop/file"
-exec {held}<"$WORK/mnt-laptop/file" && flock "$held"
+setsid flock --no-fork "$WORK/mnt-laptop/file" sleep 1000 &
+holder=$!
+eventually eval 'on 1 locks | grep /file' || fail "the file is not locked"
 gives "sessions" true jq 'select(.host == "laptop") | .host_verified' < <(on 1 -j sessions)
 # shellcheck disable=SC2016 # The fields are those of awk.
 gives "the table of sessions" yes awk '$2 == "laptop" { print $NF }' < <(on 1 sessions)
@@ -95,7 +97,10 @@ on laptop invite >"$WORK/stolen"
 session=$(session_of b)
 check "revoke" on 1 host revoke laptop
 check "its lock is free long before its session could expire" flock -w 5 "$WORK/mnt-b/file" true
-exec {held}<&-
+has_fenced() { value_of "$WORK/mnt-laptop/.pact/session" fenced && ((VALUE > 0)); }
+check "its mount fences the holder without waiting for the timeout" eventually has_fenced
+kill $holder
+wait $holder
 exits 1 "the key does not match" on laptop ls /
 exits 1 "$used" join_with stolen c
 gives "its sessions have ended" "" jq 'select(.host == "laptop")' < <(on 1 -j sessions)
