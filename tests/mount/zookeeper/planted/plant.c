@@ -11,6 +11,7 @@ enum zk_bug zk_planted;
 static struct {
     struct zk_queue *of; /* NULL: nothing is held */
     struct output event;
+    unsigned passed; /* the events that were sent in time since this one was held */
 } held;
 
 __attribute__((constructor)) static void plant(void)
@@ -33,9 +34,12 @@ __attribute__((constructor)) static void plant(void)
 
 void plant_hold_event(struct zk_queue *queue, size_t from)
 {
-    if (!ZK_BUG(EVENT_LATE) || held.of)
+    enum { PASSED_MAX = 50 }; /* After so many, the client has left. Its event must not occupy the place forever. */
+    if (!ZK_BUG(EVENT_LATE) || (held.of && ++held.passed < PASSED_MAX))
         return;
+    output_free(&held.event);
     held.of = queue;
+    held.passed = 0;
     output_add(&held.event, queue->output.at + from, queue->output.len - from);
     queue->output.len = from;
 }
