@@ -1,4 +1,4 @@
-/* Tests which inodes a new worker assumes that the kernel knows, after the previous worker has answered lookups. */
+/* Tests which inodes the mount assumes that the kernel knows, mostly after a previous worker has answered lookups. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,9 @@
 #include <stdlib.h>
 
 #include "fs/mount/base/handover.h"
+#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "replica/os/clock.h"
 
 enum { DIRECTORY = 7, NEVER_LOOKED_AT = 8 };
@@ -96,10 +98,60 @@ static void one_that_the_kernel_does_not_have_goes(void **state)
     inodes_free(inodes);
 }
 
+enum { LINKED = 9 };
+
+/* The file is opened without a name, and then linked. Each of the two calls is a lookup. */
+static fuse_ino_t link_unnamed(struct inodes *inodes, uint64_t id)
+{
+    const fuse_ino_t nodeid = unnamed_new(handover);
+    inodes_count(inodes, nodeid, 1);
+    inodes_set_named(inodes, nodeid, id);
+    inodes_count(inodes, id, 1);
+    return nodeid;
+}
+
+static void a_linked_file_keeps_its_nodeid_until_the_kernel_forgets_it(void **state)
+{
+    (void)state;
+    handover = handover_new();
+    struct inodes *inodes = inodes_new(handover);
+    for (uint64_t id = LINKED; id < LINKED + 3; id++) {
+        const fuse_ino_t nodeid = link_unnamed(inodes, id);
+        inodes_count(inodes, nodeid, -1);
+        assert_int_equal(inodes_nodeid(inodes, id), nodeid);
+        assert_int_equal(inodes_named(inodes, nodeid), id);
+        inodes_count(inodes, nodeid, -1);
+        assert_int_equal(inodes_nodeid(inodes, id), id);
+        assert_false(inodes_kept(inodes, id) || inodes_kept(inodes, nodeid));
+    }
+    assert_int_equal(handover->named_count, 1);
+    inodes_free(inodes);
+}
+
+static void the_next_worker_knows_the_nodeid_of_a_linked_file(void **state)
+{
+    (void)state;
+    handover = handover_new();
+    struct inodes *inodes = inodes_new(handover);
+    const fuse_ino_t forgotten = link_unnamed(inodes, LINKED), kept = link_unnamed(inodes, LINKED + 1);
+    inodes_count(inodes, forgotten, -2);
+    inodes_free(inodes);
+    atomic_store(&handover->init_len, 1);
+    inodes = inodes_new(handover);
+    assert_int_equal(inodes_named(inodes, forgotten), 0);
+    assert_int_equal(inodes_nodeid(inodes, LINKED + 1), kept);
+    inodes_count(inodes, kept, -2);
+    inodes_settle(inodes, LINKED + 1, UINT64_MAX, false);
+    assert_int_equal(inodes_named(inodes, kept), 0);
+    inodes_free(inodes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(one_that_was_looked_up_before_only_is_doubted),
                                        cmocka_unit_test(one_that_was_looked_up_anew_stays),
-                                       cmocka_unit_test(one_that_the_kernel_does_not_have_goes)};
+                                       cmocka_unit_test(one_that_the_kernel_does_not_have_goes),
+                                       cmocka_unit_test(a_linked_file_keeps_its_nodeid_until_the_kernel_forgets_it),
+                                       cmocka_unit_test(the_next_worker_knows_the_nodeid_of_a_linked_file)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
  *   root                the znode that is mounted: root=/DIR may be another's path by now
  *   handles             one slot for each open description, by its fh
  *   owned               which process owns or has made which znode
+ *   named               the node IDs of files that were opened without a name and have one now
  *   fenced              the processes that lost something under an earlier session
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
  *   retries             threads whose call the kernel is expected to repeat
@@ -29,6 +30,8 @@ enum {
     HANDOVER_INIT_BYTES = 256,
     /* Nodes beyond this number lose their owner if the worker is killed, and end with the session. */
     HANDOVER_OWNED = 65536,
+    /* If the kernel has more linked O_TMPFILE files, their descriptors and watches do not outlive the worker. */
+    HANDOVER_NAMED = 1 << 20,
     HANDOVER_GHOSTS = 1024, /* This counts the ghost threads of all workers that the kernel still holds. */
     HANDOVER_RETRIES = 1024,
     HANDOVER_REFUSED = 256,
@@ -48,8 +51,7 @@ enum handover_handle_bit {
 struct handover_handle {
     _Atomic uint64_t fh; /* 0: free */
     uint64_t ino;
-    uint64_t unnamed; /* The kernel's inode if the file was opened without a name and has one now. Otherwise 0. */
-    uint64_t opener;  /* the kernel's number of the call that opened it */
+    uint64_t opener; /* the kernel's number of the call that opened it */
     pid_t tgid;
     uint64_t identity; /* The identity of the thread group (process.h). */
     pid_t asker;       /* The process that asked for the last granted lock, or 0. */
@@ -63,6 +65,11 @@ struct handover_owned {
     pid_t pid;
     bool stays;        /* the process only made the node, which outlives it */
     uint64_t identity; /* The identity of the process. */
+};
+
+struct handover_named {
+    _Atomic uint64_t id; /* 0: free */
+    uint64_t nodeid;
 };
 
 struct handover_fenced {
@@ -95,6 +102,8 @@ struct handover {
     _Atomic uint64_t last_handle;
     struct handover_handle handles[LIMIT_HANDLES]; /* indexed by fh % LIMIT_HANDLES */
     struct handover_owned owned[HANDOVER_OWNED];
+    _Atomic uint32_t named_count; /* How many slots of `named` were ever used. */
+    struct handover_named named[HANDOVER_NAMED];
     _Atomic uint32_t fenced_current; /* The index of the valid element of `fenced`. */
     struct {
         size_t count;

@@ -14,7 +14,7 @@
 
 /* An inode has at most one of these. */
 struct drop {
-    fuse_ino_t ino;
+    fuse_ino_t ino, nodeid;
     struct last_byte last;
     bool due;   /* The file has changed since the last notification began. */
     bool taken; /* A thread is sending the notification. */
@@ -47,15 +47,16 @@ static void notify_kernel(struct pages *pages, struct drop *drop)
 {
     drop->due = false;
     drop->taken = true;
+    const fuse_ino_t nodeid = drop->nodeid;
     pthread_mutex_unlock(&pages->lock);
-    fuse_lowlevel_notify_inval_inode(pages->session, drop->ino, 0, 0);
+    fuse_lowlevel_notify_inval_inode(pages->session, nodeid, 0, 0);
     pthread_mutex_lock(&pages->lock);
     struct last_byte last = drop->last;
     if (last.size && !drop->due && !pages->stopping) {
         struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last.value);
         bytes.buf[0].mem = &last.value;
         pthread_mutex_unlock(&pages->lock);
-        fuse_lowlevel_notify_store(pages->session, drop->ino, (off_t)last.size - 1, &bytes, 0);
+        fuse_lowlevel_notify_store(pages->session, nodeid, (off_t)last.size - 1, &bytes, 0);
         pthread_mutex_lock(&pages->lock);
     }
     drop->taken = false;
@@ -164,7 +165,7 @@ static bool can_await(const struct pages *pages, fuse_ino_t ino)
     return drop && !is_truncating(pages, ino) && (drop->taken || pages->drop_count <= pages->thread_count);
 }
 
-void pages_drop(const struct mount *mount, fuse_ino_t ino, struct last_byte last)
+void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, struct last_byte last)
 {
     struct pages *pages = mount->pages;
     struct drop *drop;
@@ -178,6 +179,7 @@ void pages_drop(const struct mount *mount, fuse_ino_t ino, struct last_byte last
     }
     /* The reply to a truncation sets the kernel's size, and a late store would undo that. */
     drop->last = is_truncating(pages, ino) ? (struct last_byte){0} : last;
+    drop->nodeid = nodeid;
     drop->due = true;
     if (pages->thread_count < pages->drop_count && pages->thread_count < LIMIT_PAGE_THREADS)
         add_thread(pages, mount);

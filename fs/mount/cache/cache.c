@@ -27,6 +27,7 @@
 #include "fs/mount/cache/cache_names.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
@@ -62,7 +63,7 @@ static void forget_all_attrs(struct cache *cache)
     size_t count;
     uint64_t *ids = inodes_take_attrs(mount->inodes, &count);
     for (size_t i = 0; i < count; i++)
-        fuse_lowlevel_notify_inval_inode(mount->session, inode_of(mount, ids[i]), -1, 0);
+        cache_forget_attr(mount, ids[i]);
     free(ids);
 }
 
@@ -143,7 +144,8 @@ bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name)
 
 bool cache_forget_attr(const struct mount *mount, uint64_t id)
 {
-    return fuse_lowlevel_notify_inval_inode(mount->session, inode_of(mount, id), -1, 0) != -ENOENT;
+    const fuse_ino_t nodeid = inodes_nodeid(mount->inodes, inode_of(mount, id));
+    return fuse_lowlevel_notify_inval_inode(mount->session, nodeid, -1, 0) != -ENOENT;
 }
 
 void cache_show_links(struct cache *cache, fuse_ino_t ino, struct stat *attr)

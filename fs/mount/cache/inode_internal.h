@@ -45,7 +45,11 @@ struct inode {
     char *found_as;         /* The name of that lookup, which the inode owns. */
     struct finder *finders; /* The inode owns this list. */
     struct dentry *dentry;  /* The inode owns this record (inode_dentry.h). NULL if there is none. */
-    uint64_t named_id; /* For a file that was opened without a name, its znode once it has been linked. Otherwise 0. */
+    /* A file that was opened without a name and then linked has two records (inode_nodeid.h). Each names the other. The
+     * znode's record counts all lookups, and both records end together. */
+    uint64_t named_id;           /* In the unnamed file's record, the znode. Otherwise 0. */
+    fuse_ino_t nodeid;           /* In the znode's record, the unnamed file. Otherwise 0. */
+    struct handover_named *left; /* In the znode's record, the slot that tells the next worker, or NULL. */
     UT_hash_handle hh;
 };
 
@@ -60,10 +64,16 @@ struct inodes {
     size_t forgotten_count, forgotten_capacity;
     struct inode *removed;  /* list of the removed files whose content is kept, oldest first */
     uint64_t removed_bytes; /* The total size of that content. */
+    uint32_t *free_named;   /* The unused slots of handover->named below its count. */
+    size_t free_named_count, free_named_capacity;
 };
 
 /* The caller of each function below holds the lock. inode_find returns NULL if the kernel does not know the inode. */
 struct inode *inode_find(struct inodes *inodes, uint64_t id);
+struct inode *inode_find_or_add(struct inodes *inodes, uint64_t id);
+struct inode *inode_count_up(struct inodes *inodes, uint64_t id, uint64_t by);
+void inode_restore_nodeids(struct inodes *inodes);
+void inode_free_nodeid(struct inodes *inodes, const struct inode *inode);
 void inode_free_last(struct inodes *inodes, struct inode *inode);
 void inode_free_path(struct inode *inode);
 void inode_free_dentry(struct inode *inode);

@@ -10,6 +10,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
@@ -208,7 +209,7 @@ static void prune(struct mount *mount, struct ids *ids)
 static void add_known(const struct mount *mount, uint64_t id, struct ids *known)
 {
     if (inodes_kept(mount->inodes, id))
-        note_id(known, inode_of(mount, id));
+        note_id(known, inodes_nodeid(mount->inodes, inode_of(mount, id)));
     size_t count;
     fuse_ino_t *versions = versions_of(mount->versions, id, true, &count);
     for (size_t i = 0; i < count; i++)

@@ -109,7 +109,6 @@ struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory)
         uint32_t place = handles->free[--handles->free_count];
         struct handover_handle *left = &handover->handles[place];
         left->ino = ino;
-        left->unnamed = 0;
         left->opener = request_unique();
         left->tgid = 0;
         left->identity = 0;
@@ -292,8 +291,6 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     pthread_mutex_unlock(&mount->handles->lock);
     if (bits & HANDOVER_DIRECTORY)
         return;
-    if (left->unnamed)
-        inodes_set_named(mount->inodes, left->unnamed, left->ino);
     bool there = handle->control == CONTROL_NONE ? find_data(mount, handle, &data) : reopen(handle, &data);
     handle->file = files_open(mount, handle->ino, handle->id, data);
     data_unref(data);
@@ -357,7 +354,6 @@ bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data 
     const bool open = files_name(mount, ino, id, last);
     for (struct handle *handle; open && (handle = find_by_inode(mount, ino, id)); handle_unlock(handle)) {
         handle_relock(handle);
-        handle->left->unnamed = ino;
         handle->ino = handle->id = handle->left->ino = id;
     }
     return open;

@@ -10,6 +10,7 @@
 #include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/common/access.h"
@@ -58,10 +59,8 @@ void unnamed_create(fuse_req_t req, fuse_ino_t parent, mode_t mode, const struct
     }
     inode_entry(mount, &stat, &entry);
     entry.attr.st_nlink = 0;
-    if (fuse_reply_create(req, &entry, &opened)) {
-        inodes_count(mount->inodes, entry.ino, -1);
+    if (!inode_reply(req, &entry, &opened))
         io_close(mount, opened.fh);
-    }
 }
 
 /* --- linkat(2) --- */

@@ -9,7 +9,7 @@
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/unnamed.h"
-#include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/past/past.h"
@@ -62,8 +62,7 @@ static void forget_opened(struct mount *mount, const struct fuse_in_header *in)
 }
 
 /* Rewrites calls on O_TMPFILE files. open(O_TMPFILE) becomes a CREATE of UNNAMED_NAME, a name that no file can have.
- * Once such a file has a name, its inode number is replaced with the named file's. A FORGET keeps the number that the
- * kernel had before. */
+ * Once such a file has a name, its node ID is replaced with the znode's number. inodes_count does that for a FORGET. */
 static void translate(const struct mount *mount, struct fuse_in_header *in, size_t len)
 {
     uint64_t *linked = (uint64_t *)(in + 1), id;

@@ -11,7 +11,7 @@ mkdir "$a/d"
 
 # try NAME CODE: runs Python code with the helpers below, in the directory d
 try() {
-    check "$1" python3 -IS -c 'import errno, fcntl, os, sys
+    check "$1" python3 -IS -c 'import errno, fcntl, mmap, os, sys
 a, b = sys.argv[1] + "/d", sys.argv[2] + "/d"
 def unnamed(text=b"", flags=0, mode=0o640):
     fd = os.open(a, os.O_TMPFILE | os.O_RDWR | flags, mode)
@@ -104,6 +104,47 @@ for i in range(5):
     os.close(fd)
     assert there("race-%d" % i) == b"x" * 2000, len(there("race-%d" % i))'
 
+echo "# the descriptor and the name lead to one file"
+try "a copy through either has the size that the other gave the file" '
+def sent(fd):
+    sink = os.memfd_create("sink")
+    return os.pread(sink, os.sendfile(sink, fd, 0, 99), 0)
+fd = unnamed()
+name(fd, "copied")
+by_name = os.open(a + "/copied", os.O_RDWR)
+os.ftruncate(fd, 2)
+assert sent(by_name) == bytes(2)
+os.pwrite(by_name, b"more", 2)
+assert sent(fd) == bytes(2) + b"more"'
+if needs shared_mappings; then
+    try "mappings through both share their pages" '
+fd = unnamed(b"....")
+before = mmap.mmap(fd, 4)
+before[0:1] = b"1"
+name(fd, "mapped")
+after = mmap.mmap(os.open(a + "/mapped", os.O_RDWR), 4)
+after[1:2] = b"2"
+before[2:3] = b"3"
+assert before[:] == after[:] == b"123."
+before.flush()
+os.fsync(fd)
+assert there("mapped") == b"123."
+other = os.open(b + "/mapped", os.O_WRONLY | os.O_SYNC)
+os.pwrite(other, b"4", 3)
+os.system("sync " + a)
+assert before[:] == b"1234"'
+fi
+try "the descriptor shows a change of mode by another host" '
+fd = unnamed()
+name(fd, "changed")
+reader = os.open("/proc/self/fd/%d" % fd, os.O_RDONLY)
+os.close(fd)
+there("changed")
+os.fstat(reader)
+os.chmod(b + "/changed", 0o600)
+os.system("sync " + a)
+assert os.fstat(reader).st_mode == 0o100600'
+
 echo "# locks"
 try "are between those who have it open" '
 fd = unnamed(b"0")
@@ -183,8 +224,15 @@ if needs resent_calls; then
     echo "# a worker is killed"
     worker_of "$(mount_pid "$a")" >"$WORK/worker"
     try "what has a name goes on; what has none is lost, and says so" '
+import ctypes, select
 named, lost = unnamed(b"text"), unnamed(b"text")
 name(named, "kept")
+closed = unnamed(b"old")
+name(closed, "watched")
+os.close(closed)
+libc = ctypes.CDLL(None)
+events = libc.inotify_init()
+assert libc.inotify_add_watch(events, (a + "/watched").encode(), 2) > 0  # IN_MODIFY
 os.kill(int(open(sys.argv[1] + "/../worker").read()), 9)
 os.write(named, b" and more")
 os.fsync(named)
@@ -194,7 +242,10 @@ fails(errno.ESTALE, os.write, lost, b"more")
 fails(errno.ESTALE, name, lost, "lost")
 assert not os.path.exists(b + "/lost")
 name(unnamed(b"new"), "new")
-assert there("new") == b"new"'
+assert there("new") == b"new"
+with open(b + "/watched", "w") as file:
+    file.write("changed")
+assert select.select([events], [], [], 30)[0], "the watch was lost"'
 fi
 
 for mnt in "$a" "$b"; do stop_mount "$mnt"; done

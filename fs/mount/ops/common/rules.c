@@ -4,6 +4,7 @@
 #include "fs/mount/base/pages.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/ops/common/attr.h"
@@ -58,16 +59,15 @@ void mount_drop_pages(struct mount *mount, uint64_t id)
     const bool open = files_is_open(mount->files, ino);
     if (open) /* An open file may still be mapped. */
         inodes_set_paged(mount->inodes, id);
-    pages_drop(mount, ino, open ? last_byte_of(mount, id) : (struct last_byte){0});
+    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), open ? last_byte_of(mount, id) : (struct last_byte){0});
 }
 
 void reply_entry(fuse_req_t req, const struct node_stat *stat)
 {
-    struct mount *mount = mount_of(req); /* the reply frees req */
+    struct mount *mount = mount_of(req);
     struct fuse_entry_param entry;
     files_locked(mount, fuse_req_ctx(req)->pid, false);
     inode_entry(mount, stat, &entry);
     (void)attr_add_staged(mount, req, entry.ino, &entry.attr);
-    if (fuse_reply_entry(req, &entry))
-        inodes_count(mount->inodes, stat->id, -1);
+    inode_reply(req, &entry, NULL);
 }

@@ -6,6 +6,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/ops/common/access.h"
@@ -87,8 +88,7 @@ static void reply_unversioned(fuse_req_t req, const char *name, const struct nod
     client_unlock(mount->client);
     if (stat->partial && !mount->kernel_permissions)
         client_subscribe_ahead(mount->client, stat->id);
-    if (fuse_reply_entry(req, &entry))
-        inodes_count(mount->inodes, stat->id, -1);
+    inode_reply(req, &entry, NULL);
 }
 
 static void look_up_listed(fuse_req_t req, uint64_t parent, const char *name)

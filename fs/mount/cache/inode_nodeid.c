@@ -1,0 +1,107 @@
+#include "fs/mount/cache/inode_nodeid.h"
+
+#include <assert.h>
+
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/mount.h"
+#include "fs/mount/base/unnamed.h"
+#include "fs/mount/cache/inode_internal.h"
+#include "proto/base/memory.h"
+
+/* --- the handover --- */
+
+static void keep_free_slot(struct inodes *inodes, uint32_t index)
+{
+    inodes->free_named =
+        mem_reserve(inodes->free_named, &inodes->free_named_capacity, inodes->free_named_count + 1, sizeof index);
+    inodes->free_named[inodes->free_named_count++] = index;
+}
+
+/* Returns NULL if all slots are in use. */
+static struct handover_named *take_slot(struct inodes *inodes)
+{
+    struct handover *handover = inodes->handover;
+    if (inodes->free_named_count)
+        return &handover->named[inodes->free_named[--inodes->free_named_count]];
+    if (atomic_load(&handover->named_count) == HANDOVER_NAMED)
+        return NULL;
+    return &handover->named[atomic_fetch_add(&handover->named_count, 1)];
+}
+
+static void pair_inodes(struct inode *unnamed, struct inode *znode, struct handover_named *left)
+{
+    assert(unnamed_is(unnamed->id) && !unnamed->named_id && !znode->nodeid);
+    unnamed->named_id = znode->id;
+    znode->nodeid = unnamed->id;
+    znode->left = left;
+}
+
+void inode_restore_nodeids(struct inodes *inodes)
+{
+    const uint32_t count = atomic_load(&inodes->handover->named_count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct handover_named *left = &inodes->handover->named[i];
+        const uint64_t id = atomic_load(&left->id);
+        if (id)
+            pair_inodes(inode_find_or_add(inodes, left->nodeid), inode_find_or_add(inodes, id), left);
+        else
+            keep_free_slot(inodes, i);
+    }
+}
+
+void inode_free_nodeid(struct inodes *inodes, const struct inode *inode)
+{
+    if (!inode->left)
+        return;
+    atomic_store(&inode->left->id, 0);
+    keep_free_slot(inodes, (uint32_t)(inode->left - inodes->handover->named));
+}
+
+/* --- translating --- */
+
+void inodes_set_named(struct inodes *inodes, fuse_ino_t nodeid, uint64_t id)
+{
+    pthread_mutex_lock(&inodes->lock);
+    struct inode *unnamed = inode_find_or_add(inodes, nodeid);
+    struct inode *znode = inode_count_up(inodes, id, unnamed->lookups);
+    unnamed->lookups = 0;
+    znode->paged |= unnamed->paged;
+    pair_inodes(unnamed, znode, take_slot(inodes));
+    if (znode->left) {
+        znode->left->nodeid = nodeid;
+        atomic_store(&znode->left->id, id);
+    }
+    pthread_mutex_unlock(&inodes->lock);
+}
+
+uint64_t inodes_named(struct inodes *inodes, fuse_ino_t nodeid)
+{
+    pthread_mutex_lock(&inodes->lock);
+    const struct inode *inode = inode_find(inodes, nodeid);
+    const uint64_t id = inode ? inode->named_id : 0;
+    pthread_mutex_unlock(&inodes->lock);
+    return id;
+}
+
+fuse_ino_t inodes_nodeid(struct inodes *inodes, fuse_ino_t ino)
+{
+    if (!atomic_load(&inodes->handover->named_count)) /* Most mounts never link such a file, and need no lock. */
+        return ino;
+    pthread_mutex_lock(&inodes->lock);
+    const struct inode *inode = ino == FUSE_ROOT_ID ? NULL : inode_find(inodes, ino);
+    const fuse_ino_t nodeid = inode && inode->nodeid ? inode->nodeid : ino;
+    pthread_mutex_unlock(&inodes->lock);
+    return nodeid;
+}
+
+bool inode_reply(fuse_req_t req, const struct fuse_entry_param *entry, const struct fuse_file_info *created)
+{
+    struct mount *mount = mount_of(req); /* The reply frees req. */
+    struct fuse_entry_param sent = *entry;
+    sent.ino = inodes_nodeid(mount->inodes, entry->ino);
+    const int error = created ? fuse_reply_create(req, &sent, created) : fuse_reply_entry(req, &sent);
+    if (error)
+        inodes_count(mount->inodes, znode_of(mount, entry->ino), -1);
+    return !error;
+}
