@@ -72,8 +72,7 @@ struct inodes {
 struct inode *inode_find(struct inodes *inodes, uint64_t id);
 struct inode *inode_find_or_add(struct inodes *inodes, uint64_t id);
 struct inode *inode_count_up(struct inodes *inodes, uint64_t id, uint64_t by);
-void inode_restore_nodeids(struct inodes *inodes);
-void inode_free_nodeid(struct inodes *inodes, const struct inode *inode);
+void inode_pair(struct inode *unnamed, struct inode *znode, struct handover_named *left);
 void inode_free_last(struct inodes *inodes, struct inode *inode);
 void inode_free_path(struct inode *inode);
 void inode_free_dentry(struct inode *inode);

@@ -1,22 +1,9 @@
 #include "fs/mount/cache/inode_nodeid.h"
 
-#include <assert.h>
-
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/mount.h"
-#include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/inode_internal.h"
-#include "proto/base/memory.h"
-
-/* --- the handover --- */
-
-static void keep_free_slot(struct inodes *inodes, uint32_t index)
-{
-    inodes->free_named =
-        mem_reserve(inodes->free_named, &inodes->free_named_capacity, inodes->free_named_count + 1, sizeof index);
-    inodes->free_named[inodes->free_named_count++] = index;
-}
 
 /* Returns NULL if all slots are in use. */
 static struct handover_named *take_slot(struct inodes *inodes)
@@ -29,37 +16,6 @@ static struct handover_named *take_slot(struct inodes *inodes)
     return &handover->named[atomic_fetch_add(&handover->named_count, 1)];
 }
 
-static void pair_inodes(struct inode *unnamed, struct inode *znode, struct handover_named *left)
-{
-    assert(unnamed_is(unnamed->id) && !unnamed->named_id && !znode->nodeid);
-    unnamed->named_id = znode->id;
-    znode->nodeid = unnamed->id;
-    znode->left = left;
-}
-
-void inode_restore_nodeids(struct inodes *inodes)
-{
-    const uint32_t count = atomic_load(&inodes->handover->named_count);
-    for (uint32_t i = 0; i < count; i++) {
-        struct handover_named *left = &inodes->handover->named[i];
-        const uint64_t id = atomic_load(&left->id);
-        if (id)
-            pair_inodes(inode_find_or_add(inodes, left->nodeid), inode_find_or_add(inodes, id), left);
-        else
-            keep_free_slot(inodes, i);
-    }
-}
-
-void inode_free_nodeid(struct inodes *inodes, const struct inode *inode)
-{
-    if (!inode->left)
-        return;
-    atomic_store(&inode->left->id, 0);
-    keep_free_slot(inodes, (uint32_t)(inode->left - inodes->handover->named));
-}
-
-/* --- translating --- */
-
 void inodes_set_named(struct inodes *inodes, fuse_ino_t nodeid, uint64_t id)
 {
     pthread_mutex_lock(&inodes->lock);
@@ -67,7 +23,7 @@ void inodes_set_named(struct inodes *inodes, fuse_ino_t nodeid, uint64_t id)
     struct inode *znode = inode_count_up(inodes, id, unnamed->lookups);
     unnamed->lookups = 0;
     znode->paged |= unnamed->paged;
-    pair_inodes(unnamed, znode, take_slot(inodes));
+    inode_pair(unnamed, znode, take_slot(inodes));
     if (znode->left) {
         znode->left->nodeid = nodeid;
         atomic_store(&znode->left->id, id);
