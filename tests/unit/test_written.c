@@ -98,6 +98,23 @@ static void the_timer_commits_writes_and_new_files(void **unused)
     assert_committed("data");
 }
 
+/* The check of the path is due just before the write, and is in flight when the write's interval ends. */
+static void a_write_that_is_due_follows_the_commit_in_flight(void **unused)
+{
+    (void)unused;
+    struct descriptor *fd = open_fd(PARENT, WRITE | UNCONFIRMED);
+    world_empty(fd, PARENT);
+    world_put(fd, PARENT, 0, "data");
+    world_pass(INTERVAL_MS, true);
+    assert_int_equal(world.flight_count, 1);
+    world_answer(ERR_OK);
+    assert_int_equal(world.flight_count, 1);
+    world_put(fd, PARENT, 4, " and more");
+    world_answer(ERR_OK);
+    assert_committed("data");
+    assert_int_equal(world.flight_count, 0);
+}
+
 static void an_announcement_waits_for_the_writes_of_its_family(void **unused)
 {
     (void)unused;
@@ -362,6 +379,7 @@ int main(void)
         CASE(a_rewrite_is_one_commit_at_its_close),
         CASE(a_truncation_is_committed_by_a_close_or_an_append),
         CASE(the_timer_commits_writes_and_new_files),
+        CASE(a_write_that_is_due_follows_the_commit_in_flight),
         CASE(an_announcement_waits_for_the_writes_of_its_family),
         CASE(a_killed_writer_leaves_the_old_version),
         CASE(an_heir_continues_the_version_of_a_killed_writer),

@@ -160,5 +160,6 @@ void written_answered(struct written *written, struct pending_version *version, 
     } else {
         fail(written, version, code);
     }
+    timers_catch_up(written, file, now_ms);
     pending_send_next(written, file);
 }

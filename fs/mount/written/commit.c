@@ -258,6 +258,18 @@ static void serve_timer(struct written *written, struct written_timer *timer)
         pending_seal(written, version);
 }
 
+void timers_catch_up(struct written *written, struct written_file *file, uint64_t now_ms)
+{
+    struct pending_version *version;
+    DL_FOREACH(file->versions, version)
+    {
+        if (version->state == PENDING_WRITTEN && version->written_ms + written->interval_ms <= now_ms)
+            break;
+    }
+    if (version)
+        serve_timer(written, &version->timer);
+}
+
 void written_tick(struct written *written, uint64_t now_ms, bool reachable)
 {
     for (struct written_timer *timer; (timer = written->timers) && timer->due_ms <= now_ms;) {

@@ -61,6 +61,8 @@ void descriptor_break(struct written *written, struct descriptor *descriptor, in
 
 void timer_set(struct written *written, struct written_timer *timer, uint64_t now_ms); /* one interval from now */
 void timer_cancel(struct written *written, struct written_timer *timer);
+/* Seals a version whose interval ended while another commit of the file was under way. It is in commit.c. */
+void timers_catch_up(struct written *written, struct written_file *file, uint64_t now_ms);
 
 /* --- generations: generation.c --- */
 
