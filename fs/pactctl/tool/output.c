@@ -36,6 +36,8 @@ static bool is_same_file(int fd, const char *path)
 static int open_partial(struct output *output)
 {
     int fd = open(output->partial, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, PRIVATE_MODE);
+    if (fd < 0 && errno == ENOENT)
+        return fail("%s: its directory does not exist", output->path);
     if (fd < 0)
         return fail("%s: %s", output->partial, strerror(errno));
     if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_same_file(fd, output->partial)) {

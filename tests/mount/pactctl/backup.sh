@@ -31,6 +31,7 @@ head -c 400 "$backup" >"$WORK/half"
 check "half a backup is refused" refused 'the rest is missing' 1 --check "$WORK/half"
 check "a file of a data directory is none" refused 'of a data directory' 1 --check "$WORK/data-1/meta"
 check "a directory is no place for one" refused 'Is a directory' 1 "$WORK"
+check "a missing directory is named as the cause" refused 'none/file: its directory does not exist' 1 "$WORK/none/file"
 
 ctl create /large - >/dev/null < <(head -c 500000 /dev/urandom)
 full() { (ulimit -f 100 && refused 'File too large' 1 "$backup"); }
