@@ -243,7 +243,9 @@ static void on_refused_mount(void *arg, int code)
         log_at(LOG_ERR, "no replica takes this mount: %s, and its file cannot be used: %s", error_text(code), wrong);
     else
         log_at(LOG_ERR, "no replica takes this mount: %s%s", error_text(code),
-               code == ERR_OTHER_CLUSTER ? " (unmounted and mounted again it shows what they have)" : "");
+               code == ERR_OTHER_CLUSTER ? " (mount it again to show the tree that the replicas have now)"
+               : code == ERR_BAD_KEY     ? ", or was revoked"
+                                         : "");
 }
 
 static void on_rejected(void *arg, int code)

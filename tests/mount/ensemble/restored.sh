@@ -94,4 +94,26 @@ check "and says why" grep -qE 'member [12] has another entry at zxid .*older cop
 check "all have the same" eventually same_digests
 stop_mount "$mnt"
 stop_ensemble
+
+# The replica of the other mount ends after the refusal. So the refused mount has been without an answer for longer.
+echo "# a refusal is not logged as silence"
+KEYS=$WORK/own-keys DATA=$WORK/silent PORT=0
+for keys in "$KEYS" "$WORK/other-keys"; do "$PACT_BIN/pactctl" keygen "$keys" >/dev/null; done
+start_pactd --key "$KEYS/replica.key"
+silent=$PACTD_PID
+start_mount "$other"
+DATA=$WORK/replaced PORT=0
+start_pactd --key "$KEYS/replica.key"
+start_mount "$mnt"
+stop_pactd
+rm -r "$DATA"
+start_pactd --key "$WORK/other-keys/replica.key"
+eventually grep -q 'no replica takes this mount' "$mnt.log" || fail "the mount is not refused"
+eventually grep -q 'writes fail with' "$mnt.log" || fail "the mount logs no outage"
+kill_hard "$silent"
+check "a mount without a replica says that none answers" eventually grep -q 'no replica answers: see whether' "$other.log"
+check "the refused mount does not" not grep 'no replica answers: see whether' <(sed -n '/no replica takes this mount/,$p' "$mnt.log")
+stop_mount "$other"
+stop_mount "$mnt"
+stop_pactd
 finish
