@@ -11,6 +11,7 @@
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/invitation.h"
+#include "fs/pactctl/setup/mounts.h"
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/setup/redeem.h"
 #include "fs/pactctl/setup/setup.h"
@@ -294,6 +295,8 @@ static int start(struct join *join)
 {
     struct host *host = &join->host;
     int code = unit_start(&host->mount_unit);
+    if (code == EXIT_DONE && !host->mount_unit.is_started_by_us) /* It may still have a key that was revoked. */
+        mounts_await_leader();
     if (code != EXIT_DONE || !join->replica_keys.present)
         return code;
     code = unit_start(&host->replica_unit);

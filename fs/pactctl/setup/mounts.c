@@ -1,7 +1,9 @@
 #include "fs/pactctl/setup/mounts.h"
 
+#include <fcntl.h>
 #include <glob.h>
 #include <mntent.h>
+#include <poll.h>
 #include <sodium.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -9,6 +11,7 @@
 
 #include "fs/pactctl/setup/place.h"
 #include "proto/base/memory.h"
+#include "replica/os/clock.h"
 
 #define REMOUNT_UNIT  "pactfs-remount.service"
 #define ENABLED_UNITS "/etc/systemd/system/*.wants/pactfs@*.service"
@@ -83,6 +86,31 @@ int mounts_restart_with_leader(const struct host *host)
     free(command);
     free_paths(&units);
     return code;
+}
+
+/* The fsync of a directory needs an answer of the leader. */
+static bool reaches_leader(void)
+{
+    const int fd = open(MOUNT_POINT, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool reaches = fsync(fd) == 0;
+    close(fd);
+    return reaches;
+}
+
+/* A mount that the replicas refuse fails the fsync at once, and raises no event when it is accepted again. */
+void mounts_await_leader(void)
+{
+    enum { PATIENCE_MS = 15000, PAUSE_MS = 50 };
+    const uint64_t until_ms = clock_ms() + PATIENCE_MS;
+    while (!reaches_leader()) {
+        if (clock_ms() >= until_ms) {
+            fail("note: the mount at " MOUNT_POINT " does not reach the cluster yet; see its journal");
+            return;
+        }
+        poll(NULL, 0, PAUSE_MS);
+    }
 }
 
 /* --- the table of mounts --- */

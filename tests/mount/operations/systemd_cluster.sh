@@ -136,6 +136,13 @@ check "the cluster lists host 5" grep -q '^host5 ' <(ssh b "$(manual '^pactctl h
 check "host 5 is revoked" ssh b "${revoke/laptop/host5}"
 check "host 5 can no longer write" not on 5 timeout 3 mkdir /mnt/pact/revoked
 writer_goes_on "after the revocation"
+is_said_revoked() { journal 5 --unit pactfs@mnt-pact | grep 'no replica takes this mount: .*revoked' >/dev/null; }
+is_read_only() { [[ $(on 5 mkdir /mnt/pact/revoked 2>&1) == *'Read-only file system' ]]; }
+check "its mount says why" eventually is_said_revoked
+check "its changes come to fail with EROFS" eventually is_read_only
+check "a new invitation admits it, and it can write at once" \
+    on 5 sh -c 'pactctl join - && mkdir /mnt/pact/admitted' < <(ssh a pactctl invite --once)
+check "host 5 is revoked again" ssh b "${revoke/laptop/host5}"
 check "the revoked host leaves" on 5 pactctl leave
 check "nothing of pactfs runs there" has_left 5
 
@@ -169,7 +176,10 @@ for h in 1 4 5; do
     install -D -m 600 "$WORK/backup" "$(disk $h)/backup/pact"
     check "host $h: $restore" on $h sh -c "$restore"
 done
-for h in 1 4 5; do check "host $h mounts the restored tree by itself" eventually is_restored $h; done
+for h in 1 4 5; do
+    check "host $h mounts the restored tree by itself" on $h sh -c "$(manual '^until sync')"
+    check "and then has the backup's files" is_restored $h
+done
 check "all members vote" eventually have_votes 1 4 5
 check "the restored tree has the writer's files" has_all_writes 1
 before=$(state_of 4)
