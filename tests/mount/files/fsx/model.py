@@ -183,7 +183,9 @@ class World:
             if descriptor.process in writers or file.creator:
                 self.move_on(descriptor)
             elif EMPTY in edits:
-                descriptor.used &= descriptor.replaced or not was_empty  # To fill an empty file is also to append to it.
+                # To fill an empty file is also to append to it. A process that has emptied the file sees an empty file too.
+                own = self.own(descriptor.process, number)
+                descriptor.used &= descriptor.replaced or not (was_empty or (own and own.edits == (EMPTY,)))
                 descriptor.replaced = True
             if descriptor.process not in writers and not (descriptor.replaced and descriptor.used):
                 descriptor.versions += (file.content,)
