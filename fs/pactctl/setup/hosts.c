@@ -225,6 +225,23 @@ static void print_row_json(const struct row *row)
         "ephemerals", (json_int_t)row->ephemerals, "locks", locks));
 }
 
+static bool has_row(const struct listing *listing, enum row_kind kind)
+{
+    const struct row *row = listing->rows;
+    while (row != NULL && row->key.kind != kind)
+        row = row->hh.next;
+    return row != NULL;
+}
+
+/* The first host of every cluster is in this state, so a new user would count one host too many. */
+static void explain_double_rows(const struct listing *listing)
+{
+    if (!has_row(listing, ROW_MEMBER) || !has_row(listing, ROW_SHARED_KEY))
+        return;
+    fflush(stdout);
+    fail("note: a member with a shared key has two lines until its host runs pactctl host rekey");
+}
+
 static void free_listing(struct listing *listing)
 {
     struct row *row = listing->rows;
@@ -257,6 +274,8 @@ int command_hosts(struct tool *tool, int count, char **words)
         else
             print_row_text(row);
     }
+    if (code == EXIT_DONE && !tool->json)
+        explain_double_rows(&listing);
     free_listing(&listing);
     return code;
 }

@@ -130,9 +130,12 @@ exits 1 "still in use on this host" on 1 host retire-shared-key
 exits 1 "still in use on $(hostname)" on b host retire-shared-key
 session=$(session_of 1)
 exec {held}<"$WORK/mnt-1/file" && flock "$held"
+explains_rows() { on 1 hosts 2>&1 >/dev/null | grep 'has two lines until' >/dev/null; }
+check "the list says why the first host has two lines" explains_rows
 gives "rekey" "This host has its own key, under the name first." on 1 host rekey --name first
 check "the running mount changes to the key, with its lock" eventually row_is first '"\(.role) \(.locks[])"' "member /file"
 check "and with its session" test "$(session_of 1)" = "$session"
+check "the list then has one line for it" not explains_rows
 exec {held}<&-
 status_is 0 on 1 host rekey
 check "retire" on 1 host retire-shared-key
