@@ -38,8 +38,10 @@ void outage_look(struct outage *outage, const struct mount *mount, bool has_tree
     if (!outage->since_ms) {
         outage->since_ms = now_ms;
         if (has_tree) /* Until then writes wait. */
-            log_line("%sno replica that has a leader and a majority answers, so reads may be stale",
-                     mount->read_only ? "" : "writes fail with \"Read-only file system\": ");
+            log_line("%s%s, so reads may be stale",
+                     mount->read_only ? "" : "writes fail with \"Read-only file system\": ",
+                     outage->refused ? "the replicas refuse this mount"
+                                     : "no replica that has a leader and a majority answers");
     }
     if (now_ms - outage->asked_ms >= ASK_EVERY_MS) {
         outage->asked_ms = now_ms;

@@ -97,6 +97,7 @@ stop_ensemble
 
 # The replica of the other mount ends after the refusal. So the refused mount has been without an answer for longer.
 echo "# a refusal is not logged as silence"
+after_refusal() { sed -n '/no replica takes this mount/,$p' "$mnt.log"; }
 KEYS=$WORK/own-keys DATA=$WORK/silent PORT=0
 for keys in "$KEYS" "$WORK/other-keys"; do "$PACT_BIN/pactctl" keygen "$keys" >/dev/null; done
 start_pactd --key "$KEYS/replica.key"
@@ -110,9 +111,10 @@ rm -r "$DATA"
 start_pactd --key "$WORK/other-keys/replica.key"
 eventually grep -q 'no replica takes this mount' "$mnt.log" || fail "the mount is not refused"
 eventually grep -q 'writes fail with' "$mnt.log" || fail "the mount logs no outage"
+check "a refused mount does not blame the majority" not grep 'a majority answers' <(after_refusal)
 kill_hard "$silent"
 check "a mount without a replica says that none answers" eventually grep -q 'no replica answers: see whether' "$other.log"
-check "the refused mount does not" not grep 'no replica answers: see whether' <(sed -n '/no replica takes this mount/,$p' "$mnt.log")
+check "the refused mount does not" not grep 'no replica answers: see whether' <(after_refusal)
 stop_mount "$other"
 stop_mount "$mnt"
 stop_pactd
