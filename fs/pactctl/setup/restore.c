@@ -222,8 +222,10 @@ static int run_restore(struct restore_command *restore)
     if (code == EXIT_DONE)
         code = start_restored(host, true);
     if (code == EXIT_DONE)
-        report_restore(restore, "This member has the backup. The cluster begins when no member has its old data.", true,
-                       true);
+        report_restore(restore,
+                       "This member has the backup. The cluster begins when no member has its old data. Hosts that are "
+                       "not members must then mount again.",
+                       true, true);
     return code;
 }
 
