@@ -187,7 +187,8 @@ static void report_restore(const struct restore_command *restore, const char *su
                              (int)host->starts, "commands", commands));
         return;
     }
-    char *text = former != NULL ? mem_format("%s Its former data is in %s.", summary, former) : mem_text(summary);
+    char *text =
+        former != NULL ? mem_format("%s The member's former data is in %s.", summary, former) : mem_text(summary);
     host_print(text, commands);
     free(text);
     json_decref(commands);
