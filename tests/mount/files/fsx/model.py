@@ -472,7 +472,10 @@ class World:
         descriptor = self.descriptors[process, slot]
         for buffer in self.on_host(process, descriptor.file):
             buffer.paged |= descriptor.writable() or process in buffer.writers
-        if descriptor.replaced and self.may():
+        # The host has one set of pages. Once they may show another process's rewrite, the committed version is an old one.
+        is_rewritten = not self.own(process, descriptor.file) and any(
+            other.empties() and other.may_show() for other in self.foreign(process, descriptor.file))
+        if (descriptor.replaced or is_rewritten) and self.may():
             return ERROR
         unnoticed = copy.copy(descriptor)
         if descriptor.replaced and offset == 0 and descriptor.read_start and self.may():
