@@ -1,20 +1,23 @@
-"""stale_writes.py NEAR FAR LOCAL RELAY_PID GROUP - the cases of stale_writes.sh.
+"""stale_writes.py NEAR FAR LOCAL RELAY_PID WORKER_PID GROUP - the cases of stale_writes.sh.
 
 Each case makes a change through the mount NEAR while the relay of the mount FAR is stopped, so FAR cannot have seen the
-change when its call begins. The call's error and the resulting tree must be those of the same steps in LOCAL."""
+change when its call begins. The call's error and the resulting tree must be those of the same steps in LOCAL.
+WORKER_PID is the process that serves FAR."""
+import contextlib
 import errno
 import fcntl
+import glob
 import os
 import signal
 import stat
 import subprocess
 import sys
 import threading
+import time
 from os import O_APPEND, O_CREAT, O_RDWR, O_TRUNC, O_WRONLY
 
 NEAR, FAR, LOCAL = sys.argv[1:4]
-RELAY = int(sys.argv[4])
-HELD_S = 0.04  # A call that begins later than this finds the mount up to date, and passes as well.
+RELAY, WORKER = map(int, sys.argv[4:6])
 
 
 def put(path, text, flags=O_WRONLY | O_CREAT | O_TRUNC):
@@ -152,6 +155,38 @@ def outcome(call, top):
     return 'ok'
 
 
+def status_of(thread):
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(thread + '/status') as file:
+        return [line for line in file if line.startswith(('State:', 'voluntary_ctxt_switches:'))]
+    return ['State:\tX (dead)\n']
+
+
+def waits_for_relay(caller):
+    """The caller sleeps all the while, and no thread of the mount has anything to do."""
+    before = status_of(caller)
+    time.sleep(0.01)
+    states = [status_of(thread)[0] for thread in glob.glob(f'/proc/{WORKER}/task/*')] + before[:1]
+    return all('sleeping' in state for state in states) and status_of(caller) == before
+
+
+def outcome_behind(call, top):
+    """Lets the relay go on only when the call waits for it. Any earlier, the call could meet a change that is half made."""
+    caller, ended = f'/proc/self/task/{threading.get_native_id()}', threading.Event()
+
+    def resume():
+        while not ended.is_set() and not waits_for_relay(caller):
+            pass
+        os.kill(RELAY, signal.SIGCONT)
+
+    resumer = threading.Thread(target=resume)
+    resumer.start()
+    try:
+        return outcome(call, top)
+    finally:
+        ended.set()
+        resumer.join()
+
+
 def run(near, far, change, call):
     prepare(near)
     sync(os.path.dirname(far))
@@ -164,10 +199,7 @@ def run(near, far, change, call):
             result = outcome(lambda top: call(top, lambda: (change(near), os.kill(RELAY, signal.SIGCONT))), far)
         else:
             change(near)
-            timer = threading.Timer(HELD_S if near != far else 0, os.kill, (RELAY, signal.SIGCONT))
-            timer.start()
-            result = outcome(call, far)
-            timer.join()
+            result = outcome_behind(call, far) if near != far else outcome(call, far)
     finally:
         os.kill(RELAY, signal.SIGCONT)
         os.chdir('/')
@@ -208,11 +240,11 @@ GROUPS = {
 
 def main():
     wrong = 0
-    for number, (change, call) in enumerate(GROUPS[sys.argv[5]]):
-        name = '/%s-%d' % (sys.argv[5], number)
+    for number, (change, call) in enumerate(GROUPS[sys.argv[6]]):
+        name = '/%s-%d' % (sys.argv[6], number)
         wanted, got = run(LOCAL + name, LOCAL + name, change, call), run(NEAR + name, FAR + name, change, call)
         # A name that the kernel had cached uses up the kernel's one retry. The call then fails, and has done nothing.
-        may_fail = sys.argv[5] == 'removals' and got[0] == 'no such file'
+        may_fail = sys.argv[6] == 'removals' and got[0] == 'no such file'
         if may_fail:
             wanted = got[0], run(LOCAL + name + '-idle', LOCAL + name + '-idle', change, sync)[1]
         if got != wanted:

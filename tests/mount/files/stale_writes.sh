@@ -13,7 +13,8 @@ relay=$!
 eventually test -s "$WORK/relay" || fail "the relay does not start"
 mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/relay")"
 mkdir "$WORK/local"
-cases() { python3 "$here/stale_writes.py" "$WORK/near" "$WORK/far" "$WORK/local" "$relay" "$1"; }
+worker=$(worker_of "$(mount_pid "$WORK/far")")
+cases() { python3 "$here/stale_writes.py" "$WORK"/{near,far,local} "$relay" "$worker" "$1"; }
 
 check "O_TRUNC and O_APPEND write to the file that has the name now, or create it" cases ordinary
 check "so do writes in place, and without O_CREAT the open fails" cases in-place
