@@ -4,8 +4,8 @@
  * it is a znode (base/unnamed.h), and keeps that node ID for as long as the kernel has the inode. A second node ID
  * would give the file a second size and a second page cache in the kernel.
  *
- * The rest of the mount uses inode_of. So requests are translated when they are read, and entries and notifications
- * when they are sent. The functions are thread-safe. */
+ * The rest of the mount uses inode_of. So requests are translated when they are read, and entries, notifications and
+ * the file handles of ghosts when they are sent. The functions are thread-safe. */
 #ifndef PACT_INODE_NODEID_H
 #define PACT_INODE_NODEID_H
 

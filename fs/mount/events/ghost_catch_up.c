@@ -114,7 +114,7 @@ static char *path_of(const struct catching *catching, int fd, bool *unhashed)
 static void find_kernel_path(struct catching *catching, struct known *known)
 {
     struct statx stat;
-    int fd = known->id == catching->mount->root ? -1 : ghost_open_handle(known->id, O_PATH);
+    int fd = known->id == catching->mount->root ? -1 : ghost_open_by_id(catching->ghosts, known->id, O_PATH);
     known->path = fd >= 0 ? path_of(catching, fd, &known->unhashed) : NULL;
     if (fd < 0 && known->id == catching->mount->root)
         known->path = strdup("");

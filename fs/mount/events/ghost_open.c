@@ -16,6 +16,7 @@
 
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/events/ghost_thread.h"
 
 enum { HANDLE_TYPE = 0x81 }; /* FUSE's file handle: the node id's high and low halves, and a generation. */
@@ -36,10 +37,20 @@ fuse_ino_t ghost_ino(const struct ghosts *ghosts, uint64_t id)
     return id == ghosts->root ? FUSE_ROOT_ID : id == ROOT_ID ? 0 : id;
 }
 
+int ghost_open_by_id(struct ghosts *ghosts, uint64_t id, int flags)
+{
+    fuse_ino_t nodeid = ghost_ino(ghosts, id);
+    pthread_mutex_lock(&ghosts->lock);
+    if (!ghosts->stopping) /* A thread that ghosts_stop has left behind may outlive the mount. */
+        nodeid = inodes_nodeid(ghosts->mount->inodes, nodeid);
+    pthread_mutex_unlock(&ghosts->lock);
+    return ghost_open_handle(nodeid, flags);
+}
+
 int ghost_open_inode(struct ghost_thread *thread, uint64_t id, int flags)
 {
     if (!thread->ghosts->walks)
-        return ghost_open_handle(ghost_ino(thread->ghosts, id), flags);
+        return ghost_open_by_id(thread->ghosts, id, flags);
     const int fd = ghost_walk(thread, id, flags);
     return fd == -EHOSTUNREACH ? -ESTALE : fd;
 }
@@ -119,7 +130,7 @@ static int open_by_name(struct ghosts *ghosts, uint64_t id, uint64_t parent, con
     if (at < 0)
         return at;
     const int named = ghost_open_name(at, name, O_PATH | O_DIRECTORY, 0);
-    const int fd = ghost_open_handle(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
+    const int fd = ghost_open_by_id(ghosts, id, O_PATH | O_DIRECTORY);
     if (named >= 0)
         close(named);
     close(at);
@@ -132,7 +143,7 @@ static int open_by_handle(struct ghosts *ghosts, uint64_t id, unsigned depth)
     char hidden_name[GHOST_HIDDEN_NAME_BYTES];
     if (control_is(id))
         return ghost_open_name(AT_FDCWD, CONTROL_NAME, O_PATH | O_DIRECTORY, 0);
-    int fd = ghost_open_handle(ghost_ino(ghosts, id), O_PATH | O_DIRECTORY);
+    int fd = ghost_open_by_id(ghosts, id, O_PATH | O_DIRECTORY);
     if (fd != -ESTALE || depth > LIMIT_DEPTH) /* Concurrent renames can make the walk loop. */
         return fd;
     find_place(ghosts, id, &place);

@@ -11,7 +11,7 @@ mkdir "$a/d"
 
 # try NAME CODE: runs Python code with the helpers below, in the directory d
 try() {
-    check "$1" python3 -IS -c 'import errno, fcntl, mmap, os, sys
+    check "$1" python3 -IS -c 'import ctypes, errno, fcntl, mmap, os, select, sys
 a, b = sys.argv[1] + "/d", sys.argv[2] + "/d"
 def unnamed(text=b"", flags=0, mode=0o640):
     fd = os.open(a, os.O_TMPFILE | os.O_RDWR | flags, mode)
@@ -27,6 +27,12 @@ def fails(number, call, *arguments):
         assert error.errno == number, error
         return
     raise AssertionError("it is done")
+IN_MODIFY, IN_ATTRIB = 2, 4
+def watch(name, mask):
+    libc = ctypes.CDLL(None)
+    events = libc.inotify_init()
+    assert libc.inotify_add_watch(events, (a + "/" + name).encode(), mask) > 0
+    return events
 def there(to):
     os.system("sync " + b)
     with open(b + "/" + to, "rb") as file:
@@ -145,6 +151,17 @@ os.chmod(b + "/changed", 0o600)
 os.system("sync " + a)
 assert os.fstat(reader).st_mode == 0o100600'
 
+try "a watcher of the file hears of a change of mode and of a new link by another host" '
+fd = unnamed()
+name(fd, "heard")
+os.close(fd)
+there("heard")
+for change in (lambda path: os.chmod(path, 0o600)), (lambda path: os.link(path, path + "-too")):
+    events = watch("heard", IN_ATTRIB)
+    change(b + "/heard")
+    assert select.select([events], [], [], 30)[0], "no event has come"
+    os.close(events)'
+
 echo "# locks"
 try "are between those who have it open" '
 fd = unnamed(b"0")
@@ -224,15 +241,12 @@ if needs resent_calls; then
     echo "# a worker is killed"
     worker_of "$(mount_pid "$a")" >"$WORK/worker"
     try "what has a name goes on; what has none is lost, and says so" '
-import ctypes, select
 named, lost = unnamed(b"text"), unnamed(b"text")
 name(named, "kept")
 closed = unnamed(b"old")
 name(closed, "watched")
 os.close(closed)
-libc = ctypes.CDLL(None)
-events = libc.inotify_init()
-assert libc.inotify_add_watch(events, (a + "/watched").encode(), 2) > 0  # IN_MODIFY
+events = watch("watched", IN_MODIFY)
 os.kill(int(open(sys.argv[1] + "/../worker").read()), 9)
 os.write(named, b" and more")
 os.fsync(named)
