@@ -11,7 +11,6 @@
 
 enum {
     OPEN_FOR_EXEC = 0x20, /* the kernel's __FMODE_EXEC, in the flags of OPEN and RELEASE */
-    SCRIPT_MS = 250,      /* How long a ghost waits for execve to close the file. */
     STARTED_MS = 2000,    /* This long after its OPEN, execve has either locked out writers or failed. */
     PARKED_MS = 2000,     /* How long an OPEN waits for a ghost that is stuck. */
 };
@@ -113,7 +112,7 @@ static bool is_starting(const struct program *program)
  * from getting in first. */
 static bool await_grant(struct execs *execs, struct program *program)
 {
-    const struct timespec until = clock_at_ms(clock_ms() + SCRIPT_MS);
+    const struct timespec until = clock_at_ms(clock_ms() + EXEC_SCRIPT_MS);
     const uint64_t grants = program->grants;
     program->waiting++;
     while (program->grants == grants && !pthread_cond_timedwait(&execs->changed, &execs->lock, &until))

@@ -11,6 +11,8 @@
 
 #include "fs/mount/base/mount.h"
 
+enum { EXEC_SCRIPT_MS = 250 }; /* How long a ghost waits for execve to be done with a script. */
+
 struct execs;
 
 struct execs *execs_new(void);

@@ -1,6 +1,7 @@
 #include "fs/mount/events/ghost_versions.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -9,6 +10,7 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/versions/versions.h"
+#include "replica/os/clock.h"
 
 enum { NAME_BYTES = 24 };
 
@@ -20,13 +22,17 @@ static void show_version(struct ghost_thread *thread, const struct ghost_change 
     pthread_mutex_unlock(&thread->lock);
 }
 
+static bool closes(const struct ghost_change *touch)
+{
+    return touch->kind == GHOST_DATA && !touch->stays_open;
+}
+
 /* These calls raise the same events as those in ghost_perform.c. A running program cannot be opened for writing. */
 static void touch_in_place(int at, const struct ghost_change *touch)
 {
     const struct timespec times[2] = {{.tv_nsec = touch->kind == GHOST_ATTR ? UTIME_NOW : UTIME_OMIT},
                                       {.tv_nsec = UTIME_NOW}};
-    const bool closes = touch->kind == GHOST_DATA && !touch->stays_open;
-    const int fd = closes ? ghost_open_name(at, touch->name, O_WRONLY | O_NONBLOCK, 0) : -1;
+    const int fd = closes(touch) ? ghost_open_name(at, touch->name, O_WRONLY | O_NONBLOCK, 0) : -1;
     if (!touch->unmodified && (fd < 0 || fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 1) < 0))
         utimensat(at, touch->name, times, AT_SYMLINK_NOFOLLOW);
     if (fd >= 0)
@@ -65,6 +71,29 @@ static fuse_ino_t *earlier_versions(struct ghosts *ghosts, uint64_t id, size_t *
     return inos;
 }
 
+static bool has_executable(struct ghosts *ghosts, const fuse_ino_t *inos, size_t count)
+{
+    struct version version;
+    bool found = false;
+    pthread_mutex_lock(&ghosts->lock);
+    for (size_t i = 0; i < count && !found && !ghosts->stopping; i++)
+        found = versions_get(ghosts->mount->versions, inos[i], &version) && version.stat.mode & 0111;
+    pthread_mutex_unlock(&ghosts->lock);
+    return found;
+}
+
+/* An execve may have found an earlier version just before its name was invalidated. That call fails with ETXTBSY if a
+ * ghost has the version open for writing. The kernel sends no OPEN here, so ghost_exec.h cannot help. The ghost
+ * therefore waits until the kernel has forgotten the executable versions, or until such a call must be past its check.
+ */
+static void await_starts(struct ghosts *ghosts, const fuse_ino_t *inos, size_t count)
+{
+    enum { LOOK_MS = 2 };
+    const uint64_t until_ms = clock_ms() + EXEC_SCRIPT_MS;
+    while (has_executable(ghosts, inos, count) && clock_ms() < until_ms)
+        poll(NULL, 0, LOOK_MS);
+}
+
 /* Each thread has two names of its own in the directory. */
 static void touch_earlier(struct ghost_thread *thread, uint64_t id, struct ghost_change touch)
 {
@@ -73,6 +102,8 @@ static void touch_earlier(struct ghost_thread *thread, uint64_t id, struct ghost
     fuse_ino_t *inos = earlier_versions(thread->ghosts, id, &count);
     if (!count)
         return;
+    if (closes(&touch))
+        await_starts(thread->ghosts, inos, count);
     snprintf(name, sizeof name, "%d", thread->tid);
     snprintf(to_name, sizeof to_name, "%d-to", thread->tid);
     touch.name = name;
