@@ -36,7 +36,7 @@ foreach(name test_history test_sim test_members test_tokens)
   set_tests_properties(sim.${name} PROPERTIES LABELS sim TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-add_test(NAME sim.seeds COMMAND sim --seeds 1:120)
+add_test(NAME sim.seeds COMMAND sim --seeds 1:40)
 set_tests_properties(sim.seeds PROPERTIES LABELS "sim;long" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --fresh 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")

@@ -13,6 +13,7 @@
 
 #include "replica/runtime/leader/members_rule.h"
 #include "tests/sim/operator.h"
+#include "tests/support/effort.h"
 
 static uint64_t traced_seed;
 
@@ -475,7 +476,9 @@ struct script {
 static void run_script(void **state)
 {
     const char *more = getenv("SEEDS");
-    const uint64_t first = traced_seed ? traced_seed : 1, count = traced_seed ? 1 : more ? strtoull(more, NULL, 10) : 4;
+    const uint64_t first = traced_seed ? traced_seed : 1, count = traced_seed ? 1
+                                                                  : more      ? strtoull(more, NULL, 10)
+                                                                              : TIMES(4);
     for (uint64_t seed = first; seed < first + count; seed++) {
         const struct cluster_options options = {.seed = seed,
                                                 .servers = SERVERS_MAX,

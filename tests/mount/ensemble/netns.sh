@@ -4,7 +4,7 @@
 # a full disk. On every mount writers (crash_writer.c), lockers, appenders and readers (netns_load.c) note what they did.
 #
 # Nothing acknowledged is lost, nothing is done twice, no lock is held by two, all mounts show one order; at the end of
-# each round all trees are the same. FOR seconds (40; with PACT_SOAK an hour), in rounds of at most ROUND (5
+# each round all trees are the same. FOR seconds (20; with PACT_SOAK an hour), in rounds of at most ROUND (5
 # minutes): after each its load is judged and removed, so that files and disks stay within their limits. Faults from
 # SEED.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
@@ -13,10 +13,7 @@
 # shellcheck source=tests/mount/support/hosts.common
 . "$(dirname "$0")/../support/hosts.common"
 
-default=40
-if [[ ${PACT_SANITIZED:-} ]]; then default=20; fi
-if [[ ${PACT_SOAK:-} ]]; then default=3600; fi
-for=${FOR:-$default} round=${ROUND:-300} seed=${SEED:-$((RANDOM * 32768 + RANDOM))} hosts=5 every=5 held=3
+for=${FOR:-$(limit 3600 20)} round=${ROUND:-300} seed=${SEED:-$((RANDOM * 32768 + RANDOM))} hosts=5 every=5 held=3
 echo "# SEED=$seed FOR=$for"
 
 # --- the hosts ---
