@@ -161,11 +161,22 @@ def status_of(thread):
     return ['State:\tX (dead)\n']
 
 
+def states_of(pid):
+    return [status_of(thread)[0] for thread in glob.glob(f'/proc/{pid}/task/*')]
+
+
+def stop_relay():
+    """The threads run on until one of them has taken the signal, and could pass on a part of the change meanwhile."""
+    os.kill(RELAY, signal.SIGSTOP)
+    while not all('stopped' in state or 'dead' in state for state in states_of(RELAY)):
+        time.sleep(0.001)
+
+
 def waits_for_relay(caller):
     """The caller sleeps all the while, and no thread of the mount has anything to do."""
     before = status_of(caller)
     time.sleep(0.01)
-    states = [status_of(thread)[0] for thread in glob.glob(f'/proc/{WORKER}/task/*')] + before[:1]
+    states = states_of(WORKER) + before[:1]
     return all('sleeping' in state for state in states) and status_of(caller) == before
 
 
@@ -193,7 +204,7 @@ def run(near, far, change, call):
     tree(far)
     os.chdir(far + '/d' if call is writes_in_working_directory else '/')
     if near != far:
-        os.kill(RELAY, signal.SIGSTOP)
+        stop_relay()
     try:
         if call.__name__.startswith('opened'):
             result = outcome(lambda top: call(top, lambda: (change(near), os.kill(RELAY, signal.SIGCONT))), far)
