@@ -99,7 +99,7 @@ static bool reaches_leader(void)
     return reaches;
 }
 
-/* A mount that the replicas refuse fails the fsync at once, and raises no event when it is accepted again. */
+/* A mount that the replicas refuse fails the fsync, and raises no event when it is accepted again. */
 void mounts_await_leader(void)
 {
     enum { PATIENCE_MS = 15000, PAUSE_MS = 50 };

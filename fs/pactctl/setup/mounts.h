@@ -11,7 +11,7 @@
 int mounts_end(const struct host *host, bool detach);
 /* Returns whether the host has a mount, and all its mounts belong to this cluster. */
 bool mounts_belong_to(const struct host *host, const uint8_t cluster[CLUSTER_ID_BYTES]);
-/* Waits until the mount at MOUNT_POINT reaches a leader. After a few seconds it prints a warning instead. */
+/* Waits until the mount at MOUNT_POINT reaches a leader. After 15 seconds it prints a note instead. */
 void mounts_await_leader(void);
 /* Has systemd restart the mounts' units as soon as this host's replica has a leader. It does not wait for that. */
 int mounts_restart_with_leader(const struct host *host);
