@@ -7,7 +7,8 @@
 A=$WORK/a B=$WORK/b
 links() { [[ $(stat -c %h "$1") == "$2" ]]; }
 inode() { stat -c %i "$1"; }
-seen() { sync "$B" && "$@"; } # Runs the command once the other host shows all changes so far.
+# Runs the command once the other host shows all changes so far. The shell expands the arguments before that.
+seen() { sync "$B" && "$@"; }
 fails() { # ERROR COMMAND...
     local error=$1
     shift
@@ -32,7 +33,7 @@ echo two >>"$B/e/g"
 sync "$A"
 check "written by one name there, read by the other here" grep -qx two "$A/d/f"
 chmod 600 "$A/e/g"
-check "the mode, too" seen test "$(stat -c %a "$B/d/f")" = 600
+check "the mode, too" test "$(seen stat -c %a "$B/d/f")" = 600
 check "-samefile finds both" test "$(find "$A" -samefile "$A/d/f" | wc -l)" = 2
 exec 5<"$A/d/f"
 check "the first name goes" rm "$B/d/f"
@@ -55,7 +56,7 @@ check "a token: the file lives as it does" fails "Invalid argument" ln "$A/d/g" 
 check "another filesystem" fails "Invalid cross-device link" ln "$A/d/g" "$WORK/x"
 ln -s nowhere "$A/symlink"
 check "a symlink may" ln -P "$A/symlink" "$A/another"
-check "and leads to the same" seen test "$(readlink "$B/another")" = nowhere
+check "and leads to the same" test "$(seen readlink "$B/another")" = nowhere
 
 echo "# a file that is being written"
 exec 5>"$A/new"
@@ -83,7 +84,7 @@ if installed lockfile-create; then
     check "held, for the other host too" seen not lockfile-create --retry 0 "$B/spool"
     check "lockfile-remove" lockfile-remove "$A/spool"
 fi
-mkdir -p "$A"/maildir/{tmp,new,cur}
+mkdir -p "$A"/maildir/{tmp,new,cur} && sync "$B"
 deliver() { echo "mail $1" >"$2/maildir/tmp/$1" && ln "$2/maildir/tmp/$1" "$2/maildir/new/$1" && rm "$2/maildir/tmp/$1"; }
 for i in {1..10}; do
     deliver "$i.a" "$A" || fail "delivery $i"
@@ -96,7 +97,7 @@ if installed ssh-keygen; then
     ssh-keygen -q -t ed25519 -N '' -f "$WORK/key"
     for host in one two; do echo "$host $(cut -d' ' -f1,2 "$WORK/key.pub")"; done >"$A/known_hosts"
     check "ssh-keygen -R" ssh-keygen -R one -f "$A/known_hosts"
-    check "takes one out, and keeps the old file" seen test "$(grep -c . "$B/known_hosts") $(grep -c . "$B/known_hosts.old")" = "1 2"
+    check "takes one out, and keeps the old file" test "$(seen grep -c . "$B/known_hosts") $(grep -c . "$B/known_hosts.old")" = "1 2"
 fi
 check "cp -al" cp -al "$A/maildir" "$A/copy"
 check "is the same files" links "$A/copy/new/1.a" 2
@@ -124,13 +125,14 @@ check "does so, too" links_by_ctl /x 1
 
 echo "# kept"
 list() { (cd "$1" && find . -printf '%i %n %M %s %p\n' | LC_ALL=C sort -k5); }
-list "$A" >"$WORK/before"
-check "the same on both hosts" seen diff "$WORK/before" <(list "$B")
+sync "$A" && list "$A" >"$WORK/before"
+check "the same on both hosts" diff "$WORK/before" <(seen list "$B")
 check "on all replicas" eventually same_digests
 for i in 1 2 3; do kill_replica $i; done
 for i in 1 2 3; do start_replica $i; done
 check "and after all of them were killed" eventually leader
-check "the same names and links" eventually diff "$WORK/before" <(list "$A")
+eventually sync "$A" || fail "the first mount does not come back"
+check "the same names and links" diff "$WORK/before" <(list "$A")
 check "on all replicas" eventually same_digests
 kill_hard "$(mount_pid "$B")"
 umount -l "$B"
