@@ -133,14 +133,19 @@ def kernel_pages(scene):
         counts = dict(line.split() for line in calls.get(scene.here('../.pact/calls')).decode().splitlines())
         return int(counts['read'])
 
+    def refaults():
+        return int(subprocess.check_output(os.path.join(os.path.dirname(__file__), '../../support/refaults')))
+
     old, _ = versions('equally long')
     scene.plant('f', old)
     (first, first_fd), (second, second_fd) = scene.reading('f'), scene.reading('f')
     expect('the first copy', first(by_sendfile, first_fd), old)
     reads()
-    before, start = reads(), reads()
+    before, start, evicted = reads(), reads(), refaults()
     expect('the second copy', second(by_sendfile, second_fd), old)
-    expect('the requests, with those for the counts', reads() - start, start - before)
+    requests, evicted = reads() - start - (start - before), refaults() - evicted
+    if requests > evicted:
+        raise Failure(f'the second copy has made {requests} requests, and the kernel has evicted {evicted} pages')
 
 
 def mapped_bytes(fd):
