@@ -142,7 +142,7 @@ set(counts_kept caches close_to_open mounting versions_reads)
 # Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
 # with --soak.
 set(essential at backup borders crowd missed export fsx fsx_tree subscriptions links locks members metrics one_process open_files
-              posix restore session versions_reads versions_rights zookeeper)
+              posix restore session versions_reads versions_rights versions_sync zookeeper)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without

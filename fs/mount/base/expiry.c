@@ -1,6 +1,7 @@
 #include "fs/mount/base/expiry.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +22,7 @@ struct expiry {
     uint64_t root;
     bool background;
     pthread_t thread;
+    _Atomic uint64_t directory; /* The parent of the name that is being sent, or 0. */
 
     pthread_mutex_t lock;
     pthread_cond_t work, progress; /* CLOCK_MONOTONIC */
@@ -47,9 +49,12 @@ static void send_queued(struct expiry *expiry)
     expiry->list = NULL;
     expiry->tail = &expiry->list;
     pthread_mutex_unlock(&expiry->lock);
-    for (const struct name *name = list; name; name = name->next)
+    for (const struct name *name = list; name; name = name->next) {
+        atomic_store(&expiry->directory, name->parent);
         expiry->send(expiry->session, name->parent == expiry->root ? FUSE_ROOT_ID : name->parent, name->name,
                      strlen(name->name));
+    }
+    atomic_store(&expiry->directory, 0);
     free_names(list);
     pthread_mutex_lock(&expiry->lock);
     expiry->sent = added;
@@ -124,16 +129,30 @@ void expiry_free(struct expiry *expiry)
     free(expiry);
 }
 
-void expiry_add(struct expiry *expiry, uint64_t parent, const char *name)
+uint64_t expiry_add(struct expiry *expiry, uint64_t parent, const char *name)
 {
     struct name *added = mem_alloc(sizeof *added);
     *added = (struct name){parent, mem_text(name), NULL};
     pthread_mutex_lock(&expiry->lock);
     *expiry->tail = added;
     expiry->tail = &added->next;
-    expiry->added++;
+    const uint64_t ticket = ++expiry->added;
     pthread_mutex_unlock(&expiry->lock);
     pthread_cond_signal(&expiry->work);
+    return ticket;
+}
+
+uint64_t expiry_sent(struct expiry *expiry)
+{
+    pthread_mutex_lock(&expiry->lock);
+    const uint64_t sent = expiry->sent;
+    pthread_mutex_unlock(&expiry->lock);
+    return sent;
+}
+
+uint64_t expiry_directory(const struct expiry *expiry)
+{
+    return atomic_load(&expiry->directory);
 }
 
 bool expiry_wait(struct expiry *expiry, uint64_t ms)

@@ -22,8 +22,12 @@ bool expiry_start(struct expiry *expiry, const struct mount *mount);
 /* A thread that is blocked in the kernel is left behind. */
 void expiry_free(struct expiry *expiry);
 
-/* Queues a copy of a name in the directory with this znode id. */
-void expiry_add(struct expiry *expiry, uint64_t parent, const char *name);
+/* Queues a copy of a name in the directory with this znode id. Returns its ticket, which counts names from 1. */
+uint64_t expiry_add(struct expiry *expiry, uint64_t parent, const char *name);
+/* Returns a ticket up to which all names are sent, or 0. */
+uint64_t expiry_sent(struct expiry *expiry);
+/* Returns the znode id of the directory whose name is being sent now, or 0. */
+uint64_t expiry_directory(const struct expiry *expiry);
 /* Waits until the names that were queued before this call are sent. Returns false after `ms` milliseconds, and at once
  * if the thread has not been started. */
 bool expiry_wait(struct expiry *expiry, uint64_t ms);

@@ -28,6 +28,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/inode_nodeid.h"
+#include "fs/mount/versions/version_settle.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 
@@ -101,10 +102,12 @@ void cache_end_read(struct cache *cache)
     pthread_rwlock_unlock(&cache->gate);
 }
 
-/* Attributes are not cached for an unborn file, nor for one being written here, whose size depends on who asks. */
+/* Attributes are not cached for an unborn file, nor for one being written here, whose size depends on who asks.
+ * While names are overdue, each path must ask (version_settle.h). */
 double cache_attr_s(struct cache *cache, const struct node_stat *stat, bool in_flux)
 {
-    if (!atomic_load(&cache->on) || stat->unborn_of || stat->partial || in_flux)
+    if (!atomic_load(&cache->on) || stat->unborn_of || stat->partial || in_flux ||
+        versions_are_overdue(cache->mount->versions))
         return 0;
     return inodes_set_cached(cache->mount->inodes, stat->id, true, false) ? CACHE_S : 0;
 }

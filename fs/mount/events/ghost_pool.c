@@ -15,9 +15,13 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_place.h"
 #include "fs/mount/events/ghost_thread.h"
+#include "fs/mount/versions/version_settle.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
 #include "replica/os/signals.h"
+
+/* While the kernel has overdue names, a ghost would meet them. It looks again after this time. */
+enum { OVERDUE_LOOK_MS = 5 };
 
 struct execs *ghosts_execs(const struct ghosts *ghosts)
 {
@@ -98,12 +102,21 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     ghosts_note_announced(ghosts);
 }
 
-/* Gives the job back to the queue if it removes a directory too early. Returns whether it did. Locked. */
+/* Returns the time before which a change must not be announced, or 0 if it may be announced now. */
+static uint64_t barred_until_ms(const struct mount *mount, const struct ghost_change *change)
+{
+    if (versions_are_overdue(mount->versions))
+        return clock_ms() + OVERDUE_LOOK_MS;
+    const uint64_t directory = ghost_removed_directory(change);
+    const uint64_t until_ms = directory ? inodes_barred_ms(mount->inodes, directory, BAR_REMOVAL) : 0;
+    return until_ms && until_ms > clock_ms() ? until_ms : 0;
+}
+
+/* Gives the job back to the queue if it is too early. Returns whether it did. Locked. */
 static bool defer_if_barred(struct ghosts *ghosts, struct ghost_job *job)
 {
-    const uint64_t directory = ghost_removed_directory(&job->change);
-    const uint64_t until_ms = directory ? inodes_barred_ms(ghosts->mount->inodes, directory, BAR_REMOVAL) : 0;
-    if (!until_ms || until_ms <= clock_ms())
+    const uint64_t until_ms = barred_until_ms(ghosts->mount, &job->change);
+    if (!until_ms)
         return false;
     ghost_queue_defer(ghosts->queue, job, until_ms * UINT64_C(1000000));
     return true;

@@ -51,6 +51,7 @@
 #include "fs/mount/session/first_tree.h"
 #include "fs/mount/session/resend.h"
 #include "fs/mount/session/serving.h"
+#include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"

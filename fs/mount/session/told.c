@@ -23,6 +23,7 @@
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/record.h"
 #include "fs/mount/session/serving.h"
+#include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
 #include "replica/os/clock.h"
 

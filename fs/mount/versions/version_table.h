@@ -20,7 +20,7 @@ struct entry_list {
 struct version_entry {
     struct version_record *record;
     enum entry_state state;
-    uint64_t round; /* For LEAVING, the value of versions.round when its name was queued. */
+    uint64_t ticket; /* For LEAVING, what expiry_add has returned for its name. */
     struct data *data;
     bool has_data; /* `data` is the content, which may be empty. The entry owns the reference. */
     struct xattrs xattrs;
@@ -49,8 +49,12 @@ struct versions {
     struct version_node *nodes;
     struct entry_list lists[ENTRY_STATES];
     struct entry_list old_content, large_content;
-    uint64_t round; /* How often versions_settle has begun to wait. */
     bool is_started;
+    /* These four belong to version_settle.c. */
+    _Atomic uint64_t overdue; /* The ticket of the last overdue name, or 0 if no name is overdue. */
+    struct directory_sync *syncs;
+    struct delayed_request *delayed; /* The oldest request comes first. */
+    uint64_t delays_until_ms;        /* From this time on, requests do not wait for overdue names. */
     /* The directories whose attributes have changed last, so that a new time need not count as a new mode. */
     struct directory_place places[KNOWN_PLACES];
 };

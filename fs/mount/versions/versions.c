@@ -4,7 +4,8 @@
  * 1. Each name that the kernel may have cached has an entry that is CACHED, NAME or LEAVING.
  * 2. Outside the gate, the view agrees with every entry that is CACHED or NAME.
  * 3. The client thread waits for the invalidations before it announces a change, completes a sync, or installs the next
- *    change. So a process that has seen a change finds nothing older than the change before it.
+ *    change. So a process that has seen a change finds nothing older than the change before it. If a sync blocks an
+ *    invalidation, the process waits instead (version_settle.c).
  * 4. The kernel's reply to a lookup cannot overtake an invalidation. A first lookup holds the directory's lock until
  * its reply is processed. A repeated lookup only renews a name that the invalidation removes for good. That is why
  * names are invalidated here, and not just expired. */
@@ -13,12 +14,11 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/expiry.h"
 #include "fs/mount/base/handover.h"
-#include "fs/mount/base/log.h"
+#include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/version_table.h"
 #include "proto/base/memory.h"
 
 enum {
-    SETTLE_MS = 2000,
     CACHED_MAX = LIMIT_VERSIONS / 2, /* Beyond this, the oldest name of a file is invalidated. */
     NAMES_MAX = LIMIT_VERSIONS / 4,  /* Beyond this, further names of directories are not cached. */
 };
@@ -51,6 +51,7 @@ void versions_free(struct versions *versions)
 {
     if (!versions)
         return;
+    versions_fail_delayed(versions);
     expiry_free(versions->expiry);
     entries_free(versions);
     pthread_mutex_destroy(&versions->lock);
@@ -101,9 +102,8 @@ static void take_from_view(struct versions *versions, struct version_entry *entr
 
 static void retire(struct versions *versions, struct version_entry *entry)
 {
-    entry->round = versions->round;
     entry_set_state(versions, entry, ENTRY_LEAVING);
-    expiry_add(versions->expiry, entry->record->stat.parent, entry->record->name);
+    entry->ticket = expiry_add(versions->expiry, entry->record->stat.parent, entry->record->name);
 }
 
 /* Retires an entry that the view contradicts. A version that the previous worker made gets its content here. */
@@ -213,34 +213,6 @@ void versions_retire(struct versions *versions, fuse_ino_t ino)
     pthread_mutex_unlock(&versions->lock);
 }
 
-/* Ends the leaving of the names that were queued up to this round. */
-static void finish_leaving(struct versions *versions, uint64_t round)
-{
-    pthread_mutex_lock(&versions->lock);
-    for (struct version_entry *entry; (entry = versions->lists[ENTRY_LEAVING].first) && entry->round <= round;)
-        if (version_is(entry->record->ino))
-            entry_set_state(versions, entry, ENTRY_OLD);
-        else
-            entry_remove(versions, entry);
-    pthread_mutex_unlock(&versions->lock);
-}
-
-void versions_settle(struct versions *versions)
-{
-    if (!versions)
-        return;
-    pthread_mutex_lock(&versions->lock);
-    const bool waits = versions->is_started && versions->lists[ENTRY_LEAVING].first;
-    const uint64_t round = versions->round++;
-    pthread_mutex_unlock(&versions->lock);
-    if (!waits)
-        return;
-    if (expiry_wait(versions->expiry, SETTLE_MS))
-        finish_leaving(versions, round);
-    else
-        log_line("an old version may be seen until a call in its directory ends");
-}
-
 /* --- lookups --- */
 
 static void copy_version(const struct version_entry *entry, struct version *version)
@@ -261,11 +233,12 @@ static bool hand_out(struct versions *versions, struct version_entry *entry, str
 }
 
 /* While one name of a file still leads to the previous version, all its names must. Otherwise a reader that alternates
- * between the names would see the file go back. */
+ * between the names would see the file go back. An overdue name does not count, because a path to it has to wait. */
 static struct version_entry *find_leaving_link(const struct versions *versions, const struct node_stat *stat)
 {
     struct version_entry *entry = stat->names > 1 ? entries_of(versions, stat->id) : NULL;
-    while (entry && (entry->state != ENTRY_LEAVING || !entry->has_data || entry->record->stat.names == 1))
+    while (entry && (entry->state != ENTRY_LEAVING || entry->ticket <= versions->overdue || !entry->has_data ||
+                     entry->record->stat.names == 1))
         entry = entry->next_of_node;
     return entry;
 }

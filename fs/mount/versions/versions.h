@@ -45,20 +45,17 @@ struct version_inodes {
 /* Takes over the records of the previous worker. Returns NULL if the handover has no store. */
 struct versions *versions_new(struct mount *mount, struct version_inodes inodes);
 
-/* --- following the view. The first five functions do nothing if `versions` is NULL --- */
+/* --- following the view. The first four functions do nothing if `versions` is NULL --- */
 
 /* Begins to invalidate names, once the mount has its session and its root. Returns false if no thread can start. */
 bool versions_start(struct versions *versions);
 /* Call this after the client is closed. */
 void versions_free(struct versions *versions);
 /* Queues the names that the changes have made wrong. NULL stands for any change. Call it in the client thread, inside
- * the gate of cache.h. */
+ * the gate of cache.h. versions_settle (version_settle.h) must follow. */
 void versions_changed(struct versions *versions, const struct changes *changes);
 /* Does the same for files that may have got or lost a name which the mount's key does not show. */
 void versions_relinked(struct versions *versions, const uint64_t *ids, size_t count);
-/* Waits for a limited time until the queued names are invalidated. Call it outside the gate, before anybody is told of
- * the changes. */
-void versions_settle(struct versions *versions);
 
 /* Queues the name of a cached version although the file is unchanged. */
 void versions_retire(struct versions *versions, fuse_ino_t ino);

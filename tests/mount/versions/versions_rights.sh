@@ -7,7 +7,7 @@
 # shellcheck source=tests/mount/versions/versions.common
 . "$(dirname "$0")/versions.common"
 
-KEYS=$WORK/keys home=$WORK/home
+KEYS=$WORK/keys
 "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
 start_ensemble 1
 start_mount "$A"
@@ -37,31 +37,20 @@ check_events walked
 stop_mount "$B"
 
 echo "# without root"
-# The user needs /dev/fuse as udev would have it, and programs in a place that everybody can reach.
-mknod -m 666 "$WORK/fuse" c 10 229
-mount --bind "$WORK/fuse" /dev/fuse || fail "/dev/fuse"
-chmod 755 "$WORK"
-B=$home/b
-mkdir -p "$B"
-cp "$PACT_BIN/pactfs" "$KEYS/mount.key" "$home"
-chown -R 65534:65534 "$home"
-user=(setpriv --reuid=65534 --regid=65534 --clear-groups env "XDG_RUNTIME_DIR=$home")
 echo mine >"$A/mine" && chown 65534 "$A/mine"
-WITHIN=("${user[@]}")
-KEYS=$home PACT_BIN=$home start_mount "$B" -o ro,versions
-WITHIN=()
+mount_as_user "$SERVERS"
 check "the user reads" shows <("${user[@]}" cat "$B/mine") mine
-echo changed >"$A/mine" && "${user[@]}" sync "$B"
+echo changed >"$A/mine" && "${user[@]}" sync "$B/.pact"
 check "the user sees a change" shows <("${user[@]}" cat "$B/mine") changed
 check "a file of mode 600 is closed" fails_with 'Permission denied' "${user[@]}" cat "$B/team/file"
 held_allows() { # TEST COMMAND...: runs access(2) on a version that is open, after the command
-    "${user[@]}" bash -c 'exec 3<"$1" && echo >&4 && read -r && sync "${1%/*}" && test "$2" /proc/self/fd/3' _ "$B/held" "$1" \
+    "${user[@]}" bash -c 'exec 3<"$1" && echo >&4 && read -r && sync "${1%/*}/.pact" && test "$2" /proc/self/fd/3' _ "$B/held" "$1" \
         <"$WORK/go" 4>"$WORK/opened" &
     { read -r <"$WORK/opened" && "${@:2}" && echo; } >"$WORK/go"
     wait $!
 }
 mkfifo -m 666 "$WORK"/{go,opened}
-hold() { replace_file "$A/held" held && "${user[@]}" sync "$B"; }
+hold() { replace_file "$A/held" held && "${user[@]}" sync "$B/.pact"; }
 hold && check "access allows a version whose file was replaced" held_allows -r replace_file "$A/held" next
 hold && check "access allows a version whose file was removed" held_allows -r rm "$A/held"
 hold && check "access goes by the version's own mode" held_allows -r chmod 600 "$A/held"

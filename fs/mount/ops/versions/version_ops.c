@@ -16,6 +16,7 @@
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/versions/ghost_version_answer.h"
 #include "fs/mount/ops/versions/version_read.h"
+#include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
 
 static const struct fuse_lowlevel_ops *ordinary;
@@ -236,6 +237,18 @@ static void reply_subscribed_attr(struct call *call)
     reply_unversioned_attr(call->req, call->parent);
 }
 
+static void get_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
+{
+    struct mount *mount = mount_of(req);
+    if (!view_lacks(mount, znode_of(mount, ino), NEED_NAMES)) {
+        reply_unversioned_attr(req, ino);
+    } else {
+        struct call *call = subscribe_call(req, reply_subscribed_attr);
+        call->parent = ino;
+        subscribe_submit(call, znode_of(mount, ino), NEED_NAMES);
+    }
+}
+
 static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
@@ -246,12 +259,8 @@ static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *
         version_getattr(req, ino);
     } else if (is_ghost || control_is(ino) || past_is(ino)) {
         ordinary->getattr(req, ino, fi);
-    } else if (!view_lacks(mount, znode_of(mount, ino), NEED_NAMES)) {
-        reply_unversioned_attr(req, ino);
-    } else {
-        struct call *call = subscribe_call(req, reply_subscribed_attr);
-        call->parent = ino;
-        subscribe_submit(call, znode_of(mount, ino), NEED_NAMES);
+    } else if (!versions_delay(mount->versions, req, ino, get_unversioned_attr)) {
+        get_unversioned_attr(req, ino);
     }
 }
 
@@ -339,6 +348,27 @@ static void refuse_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t 
         fuse_lowlevel_notify_inval_inode(mount->session, ino, 0, 0);
 }
 
+/* --- sync --- */
+
+static void reply_synced(struct call *call, const struct result *result)
+{
+    versions_end_sync(call->mount->versions, call->parent);
+    call_reply_code(call, result);
+}
+
+/* The kernel holds the directory's lock until the reply, and so blocks the invalidation of the directory's names. */
+static void sync_any_directory(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+{
+    if (control_is(ino) || past_is(ino)) {
+        ordinary->fsyncdir(req, ino, datasync, fi);
+        return;
+    }
+    struct call *call = call_new(req, reply_synced);
+    call->parent = znode_of(call->mount, ino);
+    versions_begin_sync(call->mount->versions, call->parent);
+    call_sync(call);
+}
+
 /* --- requests with a fixed answer --- */
 
 /* Only a file that a ghost has created is released. */
@@ -419,6 +449,7 @@ struct fuse_lowlevel_ops version_route(const struct fuse_lowlevel_ops *operation
     routed.flush = refuse_for_good;
     routed.release = release_created;
     routed.fsync = operations->fsyncdir;
+    routed.fsyncdir = sync_any_directory;
     routed.write = refuse_write;
     routed.fallocate = allocate_nothing;
     routed.getlk = refuse_getlk;

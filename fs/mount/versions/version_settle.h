@@ -1,0 +1,32 @@
+/* version_settle.h - keeps programs from seeing a change before the kernel has dropped the names that it makes wrong.
+ *
+ * A name is overdue if the client thread has gone on although a sync still blocks the name's invalidation. The
+ * functions are thread-safe. */
+#ifndef PACT_VERSION_SETTLE_H
+#define PACT_VERSION_SETTLE_H
+
+#include "fs/mount/base/mount.h"
+
+struct versions;
+
+/* Waits for a limited time until the queued names are invalidated or overdue. Call it outside the gate, before anybody
+ * is told of the changes, and after a sync has ended. It does nothing if `versions` is NULL. */
+void versions_settle(struct versions *versions);
+
+/* These two enclose a FSYNCDIR of the directory with this znode id. */
+void versions_begin_sync(struct versions *versions, uint64_t directory);
+void versions_end_sync(struct versions *versions, uint64_t directory);
+
+/* While this is true, the kernel must not cache the attributes of a directory, and ghosts must not begin. It takes no
+ * lock, and returns false if `versions` is NULL. */
+bool versions_are_overdue(const struct versions *versions);
+
+/* Answers a request. It is called outside the gate. */
+typedef void request_resumer(fuse_req_t req, fuse_ino_t ino);
+/* Takes over a GETATTR of a directory if names are overdue, and returns whether it has. versions_settle calls `resume`
+ * once these names are invalidated, or after a limited time. */
+bool versions_delay(struct versions *versions, fuse_req_t req, fuse_ino_t ino, request_resumer *resume);
+/* Answers the delayed requests with ENOTCONN. No other thread may use the table any more. */
+void versions_fail_delayed(struct versions *versions);
+
+#endif
