@@ -63,6 +63,7 @@ a_replica_dies() {
     local what=$1 i=$2 mnt other before
     mnt=$(mnt "$i") other=$(mnt $((i % 3 + 1))) before=$(session "$mnt")
     watch "$i"
+    sync "$other"
     for ((n = 1; n <= 60; n++)); do
         ((n != 20)) || kill_replica "$i"
         mkdir "$other/watched/$what-$n" || fail "a write through another replica's mount fails"

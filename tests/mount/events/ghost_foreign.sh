@@ -34,6 +34,7 @@ trap 'take_away; cleanup' EXIT
 start_two
 mkdir -p "$A/dir/inner" "$A/other"
 echo x >"$A/dir/file"
+sync "$B"
 ls -R "$B" >/dev/null
 
 # A tmpfs on a directory: all that is done to the names below it elsewhere misses it.

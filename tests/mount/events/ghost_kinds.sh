@@ -29,6 +29,7 @@ quiet() { waits_in "$WATCHER" poll; }
 start_two -o commit=1h
 mkdir "$A"/{a,b}
 for file in f g h; do echo 1 >"$A/a/$file"; done
+sync "$B"
 ls "$B"/{a,b} >/dev/null
 cat "$B"/a/{f,g,h} >/dev/null
 watch "$B/a" "$B/b" "$B/a/f" "$B/a/g" "$B/a/h"

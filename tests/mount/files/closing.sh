@@ -345,6 +345,7 @@ for pid in sys.argv[2:]:
     umount -l "$WORK/c"
     unset "MOUNT_PIDS[$WORK/c]"
 done
+sync "$a"
 flags=("$a"/flag-*)
 check "an empty file is durable when it is closed" test "${#flags[@]}" == 5
 # A child that has the descriptor goes on writing: one version, its own.

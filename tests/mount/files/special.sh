@@ -47,6 +47,7 @@ if needs resent_calls; then
 fi
 check "what makes them so cannot be set" not setfattr -n user.pactfs.special -v fifo "$a/first"
 check "removed elsewhere" rm "$b/socket" "$b/moved"
+sync "$a"
 check "they are gone" not ls "$a/socket" "$a/moved"
 check "devices are refused" grep -q 'not permitted' <(mknod "$a/device" c 1 3 2>&1)
 

@@ -61,7 +61,7 @@ if needs pruning; then
     check "names that are listed are here" test "$(here "$B")" -gt 600
     changed_often() { # The kernel keeps the directories while a ghost announces one of the changes.
         for i in {1..64}; do echo "$i" >"$A/busy/2/$i"; done
-        few 400
+        sync "$B" && few 400
     }
     check "until others have changed them often, and nobody here has looked" eventually changed_often
 fi

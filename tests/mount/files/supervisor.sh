@@ -315,6 +315,7 @@ for ((i = 0; i < 3; i++)); do
     mkdir "$a/embedded/$i" || fail "embedded: a call of our own fails"
     mkdir "$b/embedded/$i-too" || fail "embedded: a call on the other mount fails"
 done
+sync "$a"
 check "an embedded replica comes back with the worker" test "$(find "$a/embedded" -mindepth 1 | wc -l)" == 6
 stop_mount "$b"
 freeze "$(mount_pid "$a")" # no other is started before we say so

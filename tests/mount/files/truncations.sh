@@ -67,6 +67,7 @@ echo "# an outage"
 start_mount "$WORK/plain"
 outage() {
     stop_pactd
+    eventually grep 'Read-only file system' "$WORK/plain.log"
     echo 1<>"$WORK/outage.in"
     eventually grep -q refused "$WORK/outage.out"
     start_pactd

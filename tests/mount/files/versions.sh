@@ -22,6 +22,7 @@ for how in truncate over rename; do
     count=$rounds
     [[ $how == truncate ]] || count=$((rounds / 5))
     "$versions" write "$WORK/a/file" "$count" "$how" || fail "$how: the writer failed"
+    sync "$WORK/b"
     : >"$WORK/stop"
     wait "$here" || fail "$how: the reader on the same mount: $(<"$WORK/here")"
     wait "$there" || fail "$how: the reader on another mount: $(<"$WORK/there")"

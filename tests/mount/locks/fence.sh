@@ -229,6 +229,7 @@ fenced() { sed -n 's/^fenced //p' "$2/.pact/session"; }
 until [[ $(fenced "$@") == 0 ]]; do sleep 0.05; done
 bash -c 'mkdir "$1/{owner=$$}contained" && exec sleep 1000' _ "$2" &
 until [[ -d $2/contained ]]; do sleep 0.05; done
+sync "$3"
 first=$(head -n 2 "$2/.pact/session")
 kill -STOP "$(worker_of "$daemon")"
 while [[ -e $3/contained ]]; do sleep 0.05; done

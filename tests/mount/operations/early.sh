@@ -102,7 +102,7 @@ stop_mount "$mnt"
 echo "# an outage later"
 ctl mkdir -p /app/deep/large/file{,{1..400}} # The mount gets the names in large, but not what is below them.
 start_mount "$mnt" -o session_timeout=60s
-stat "$mnt/app/deep" >/dev/null
+stat "$mnt/app/deep" >/dev/null && sync "$mnt"
 stop_pactd
 watch_as_systemd "$mnt/app/deep/large"
 check "systemd gets ENOENT in a directory that is not cached" finds_nothing "$WORK/stat/systemd" "$mnt/app/deep/large/file"

@@ -17,12 +17,13 @@ start_mount "$team" -o "key=$WORK/team.key,session_timeout=60s"
 value_of "$team/.pact/session" session
 session=$VALUE
 
+has_content() { sync "$all" && test -s "$all/$1"; }
 # own PATH...: a process, $owner, makes these files on the team's mount and owns them.
 own() {
     # shellcheck disable=SC2016  # The inner shell names itself.
     (cd "$team" && exec sh -c 'for path; do echo x >"$path{owner=$$}"; done; exec sleep 600' sh "$@") &
     owner=$!
-    eventually test -s "$all/${*: -1}" || fail "the nodes were not made"
+    eventually has_content "${*: -1}" || fail "the nodes were not made"
 }
 # shellcheck disable=SC2317  # called by eventually
 {
@@ -98,6 +99,7 @@ create() {
     (cd / && exec sleep 600 3>"$team/team/$1/new") &
     writer=$!
     eventually test -e "$team/team/$1/new" || fail "the file was not made"
+    sync "$all"
 }
 # ends WHAT DIRECTORY: kills the writer, and checks that the directory becomes empty.
 ends() {
