@@ -180,8 +180,8 @@ static void reply_refused(const struct past_call *call, int code)
         fuse_reply_entry(call->req, &none);
     else if (code == ERR_NO_QUORUM || code == ERR_UNREACHABLE) /* ETIMEDOUT, as for the live tree */
         reply_code(call->req, ERR_OUTCOME_UNKNOWN);
-    else
-        reply_code(call->req, code);
+    else /* The past may have new inodes, so the kernel has to follow the path again. */
+        reply_inode_code(call->req, code);
 }
 
 static void reply_waiting(struct past_waiter *waiting, const struct past_tree *tree, int code)

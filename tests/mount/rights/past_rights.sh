@@ -85,7 +85,13 @@ reads() { # yes|no COMMAND...
 }
 # From now on the mounts cache this past state. They must still notice permissions that are withdrawn later.
 check "the past is kept" eval 'by_user closed-now && by_mount closed-now fixed && by_mount moved-outside reader'
+exec {held}<"$WORK/reader/t/.pact/at/$then/unchanged"
 in_each_case 2
+ctl grant reader /outside r >/dev/null && ctl revoke reader /outside >/dev/null
+eventually sync "$WORK"/{fixed,reader} || fail "the mounts do not catch up"
+# After ESTALE the kernel follows a path again. ENOENT would fail a path that is under way while the rights change.
+check "a directory of the past is stale after a change of rights, and not empty" grep Stale <(cat "/dev/fd/$held/d/f" 2>&1)
+exec {held}<&-
 while read -r name as_user as_fixed as_reader _; do
     check "$name: the user: $as_user" reads "$as_user" by_user "$name"
     check "$name: the user, from below: $as_user" reads "$as_user" by_user_below "$name"
