@@ -2,6 +2,7 @@
 # With -o ro,versions no read is torn and none goes back, while another host changes the files in place and by rename
 # (version_race.c). The reader's replica is the leader, and dies halfway. With PACT_SOAK there are 1,000,000 reads.
 # The second run has so large a directory that the mount fetches each large file's content on demand.
+# In the third run, another process syncs the readers' directory all the time.
 # Last, a script starts again and again while it is rewritten, so its start meets the ghosts that announce the writes.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -35,10 +36,15 @@ start_often() { for ((i = $(repeated 2000); i > 0; i--)); do "$B/script" || retu
 start_ensemble 3
 start_mount "$A" -o "$patient,commit=1h"
 start_mount_on "$(leader)" "$B" -o "$patient,ro,versions"
-mkdir "$A"/{small,large}
+mkdir "$A"/{small,large,synced}
 for i in {1..5}; do head -c 900000 /dev/urandom >"$A/large/ballast-$i"; done
 race small kill_leader
 race large true
+while [[ ! -e $WORK/synced ]]; do sync "$B/synced"; done &
+syncer=$!
+race synced true
+touch "$WORK/synced"
+wait $syncer
 rewrite_script && chmod +x "$A/script" && sync "$B"
 while [[ ! -e $WORK/enough ]]; do rewrite_script; done &
 rewriter=$!
