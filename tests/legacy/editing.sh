@@ -65,6 +65,7 @@ row python "NamedTemporaryFile, flushed for a child to read" flushed_for_a_child
 
 history_append() {
     printf 'echo one\nexit\n' | HISTFILE=$A/edit/history bash --norc -i >/dev/null 2>&1
+    sync_b
     printf 'shopt -s histappend\necho two\nexit\n' | HISTFILE=$B/edit/history bash --norc -i >/dev/null 2>&1
     sync_b
     grep -qx 'echo one' "$B/edit/history" && grep -qx 'echo two' "$B/edit/history"
@@ -101,7 +102,8 @@ with_rsync() {
 }
 rsync_in_place() {
     cp -a "$source_tree" "$WORK/changed" && echo more >>"$WORK/changed/etc/stdio.h" &&
-        rsync -a --inplace --no-whole-file "$WORK/changed/" rsync/ && cmp "$WORK/changed/etc/stdio.h" "$B/rsync/etc/stdio.h"
+        rsync -a --inplace --no-whole-file "$WORK/changed/" rsync/ && sync_b &&
+        cmp "$WORK/changed/etc/stdio.h" "$B/rsync/etc/stdio.h"
 }
 with_tar() { mkdir tar && tar -C "$source_tree" -cf - . | tar -C tar -xpf - && arrived tar; }
 tar_out() { tar -C "$B/tar" -czf "$WORK/out.tgz" . && [[ $(tar -tzf "$WORK/out.tgz" | grep -c etc/stdio.h) == 1 ]]; }

@@ -123,6 +123,7 @@ end_writing "$WORK/c" c
 check "no write failed" not cat "$WORK/failed"
 stop_mount "$WORK/b"
 check "the last one is gone: the ensemble goes on to version $newest by itself" eventually versions_are "$newest"
+sync "$WORK"/{a,c}
 check "nothing was lost on the way" cmp "$WORK/a/numbers-b" "$WORK/c/numbers-b"
 for name in a c; do stop_mount "$WORK/$name"; done
 check "all replicas have the same digest" eventually same_digests

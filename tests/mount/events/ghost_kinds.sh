@@ -233,7 +233,7 @@ told "the same with a file's: its directory's watch hears of its data" "
     2 CLOSE_WRITE ."
 
 end_watch
-mkdir -p "$A/tree/x/y"
+mkdir -p "$A/tree/x/y" && sync "$B"
 ls -R "$B/tree" >/dev/null
 watch "$B" "$B/tree" "$B/tree/x" "$B/tree/x/y" "$B/a/.pact/data" "$B/a"
 seen=0
@@ -418,6 +418,7 @@ end_watch
 stop_mount "$B"
 B=$WORK/b
 
+announced
 before=$(counter "$B" 'done')
 cp -r /usr/include/linux "$A/copy"
 announced

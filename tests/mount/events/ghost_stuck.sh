@@ -31,6 +31,7 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0
 start_two
 mkdir "$A"/{0,1,2,3,4,5,6,7,own}
 echo before >"$A/0/f"
+sync "$B"
 ls "$B"/* >/dev/null
 
 watch "$B"/{0,1,2,3,4,5,6,7}

@@ -104,7 +104,7 @@ wait "$forgetting"
 check "all done" test "$(find "$A"/names-* -mindepth 1 | wc -l)" == 20
 
 echo "# a file that others replace all the time"
-echo x >"$A/replaced"
+echo x >"$A/replaced" && sync "$B"
 replace() {
     until [[ -e $WORK/enough ]]; do
         echo "$1" >"$A/.$1" && mv -T "$A/.$1" "$A/replaced"
@@ -130,7 +130,7 @@ wait "${replacing[@]}"
 
 echo "# a file that another host gives to somebody else"
 # Who has seen that it is no longer his must not change it, whatever the kernel still has of it.
-mkdir -m 1777 "$A/given"
+mkdir -m 1777 "$A/given" && sync "$B"
 check "chmod and utime by its previous owner" python3 -c 'import os, sys
 a, b = sys.argv[1:]
 def previous(path, change):

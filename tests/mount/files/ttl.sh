@@ -39,6 +39,7 @@ until
     round=$((round + 1)) born=$(now_ms)
     mkdir "$a/{ttl=3s}directory-$round"
     echo 1 >"$a/{ttl=3s}changed-$round"
+    eventually sync "$b"
     ((round > 1)) || fail_over
     half_lived "$round" "$born"
 do
@@ -48,6 +49,7 @@ mkdir "$a/{ttl=3s}full" "$a/full/child"
 born=$(now_ms)
 echo x >"$a/{ttl=3s}file"
 ln -s x "$a/{ttl=3s}link"
+eventually sync "$b"
 fail_over
 lived file "$born"
 check "the link as well" eventually not test -L "$b/link"

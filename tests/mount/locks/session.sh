@@ -42,6 +42,7 @@ holder() {
 }
 check "files are open, with staged writes" holder OK :
 before=$(session)
+sync "$b"
 
 freeze "$(worker_of "$daemon")" # as a host that went silent
 check "the session expires" eventually not test -e "$b/here"

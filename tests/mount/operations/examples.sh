@@ -63,6 +63,7 @@ echo one >"$work/a/config/web"
 examples/config-reload "$work/a/config/web" sh -c "tr '\n' ' ' <$work/a/config/web >>$work/reloaded" &
 reload=$!
 check "config-reload runs at once" eventually grep -q 'one $' "$work/reloaded"
+sync "$work/b"
 echo two >"$work/b/config/web"
 check "config-reload runs after a change elsewhere" eventually grep -q 'two $' "$work/reloaded"
 echo three >"$work/b/config/new" && mv "$work/b/config/new" "$work/b/config/web"

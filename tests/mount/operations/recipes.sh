@@ -206,6 +206,7 @@ on 0 cron-once @/killed sh -c "echo \$\$ >'$WORK/command'; exec sleep 1000" &
 cron=$!
 check "a job runs" eventually test -s "$WORK/command"
 kill_hard $cron
+sync "$b"
 check "its cron-once is killed: it has the lock" not flock --nonblock "$b/killed/lock" true
 kill_hard "$(<"$WORK/command")"
 check "until it ends" flock "$b/killed/lock" true

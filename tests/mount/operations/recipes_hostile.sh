@@ -262,6 +262,7 @@ check "and says why" says 'Disk quota exceeded'
 printf '#!/bin/sh\nexit 71\n' | install /dev/stdin "$WORK/broken/flock"
 broken 0 cron-once @/conflict touch "$WORK/ran" &
 check "no lock to be had: it fails" ends_with 1 $!
+sync "$c"
 exec {lock}>>"$c/conflict/lock"
 flock "$lock"
 on 0 cron-once @/conflict touch "$WORK/ran" &

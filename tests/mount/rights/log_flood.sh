@@ -15,7 +15,8 @@ cp "$KEYS/mount.key" "$WORK/mount.key"
 start_mount "$mnt"
 {
     ctl mkdir -p /guest /pay/sub /payroll && ctl create /guest/file x && ctl create /pay/rates 1 &&
-        ctl create /payroll/other 1 && ctl create /pay/sub/deep 1 && ln "$mnt/pay/sub/deep" "$mnt/pay/link" &&
+        ctl create /payroll/other 1 && ctl create /pay/sub/deep 1 &&
+        sync "$mnt" && ln "$mnt/pay/sub/deep" "$mnt/pay/link" &&
         middle=$(newest_zxid) && seconds=$(date +%s.%N) && ctl set /pay/rates 2 && ctl set /pay/sub/deep 2 &&
         mv "$mnt/pay/sub" "$mnt/pay/moved" && ctl rm /pay/link && ctl limits tree=64M &&
         ctl grant --key-out "$WORK/guest.key" guest /guest rw && ctl grant --key-out "$WORK/clerk.key" clerk /pay rw &&
