@@ -173,20 +173,20 @@ rmdir "$B/a/local"
 told "local mkdir and rmdir" "
     0 CREATE,ISDIR local
     0 DELETE,ISDIR local"
-# Where close returns late, both MODIFY come before CLOSE_WRITE, and are one to the kernel.
-for ((try = 0; try < 10; try++)); do
-    echo x >"$B/a/file"
-    announced
-    eventually quiet
-    tail -n "+$((seen + 1))" "$WORK/events" >"$WORK/new"
-    seen=$((seen + $(wc -l <"$WORK/new")))
-    [[ $(awk '{ print $3 $5 }' "$WORK/new" | sort -u | tr '\n' ' ') == 'CLOSE_WRITEfile CREATEfile MODIFYfile OPENfile ' ]] ||
-        fail "a local file: $(cat "$WORK/new")"
-    [[ $(grep -c MODIFY "$WORK/new") != 2 ]] || break
-    rm "$B/a/file"
-    told "once more" "0 DELETE file"
-done
-((try < 10)) || fail "a local file: MODIFY is not told again when it is committed"
+# The kernel merges equal events that nobody has read yet, so the writer closes only after the watcher has read its write.
+has_read_write() { tail -n "+$((seen + 1))" "$WORK/events" | grep MODIFY; }
+mkfifo "$WORK/close"
+{ echo x && read -r <"$WORK/close"; } >"$B/a/file" &
+writer=$!
+eventually has_read_write || fail "a local file: the write is not told"
+echo >"$WORK/close"
+wait $writer
+announced
+eventually quiet
+tail -n "+$((seen + 1))" "$WORK/events" >"$WORK/new"
+seen=$((seen + $(wc -l <"$WORK/new")))
+[[ $(awk '{ print $3 $5 }' "$WORK/new" | sort -u | tr '\n' ' ') == 'CLOSE_WRITEfile CREATEfile MODIFYfile OPENfile ' &&
+    $(grep -c MODIFY "$WORK/new") == 2 ]] || fail "a local file: $(cat "$WORK/new")"
 pass "a local file: MODIFY once more when it is committed, for those who read it then"
 chmod 600 "$B/a/file"
 mv "$B/a/file" "$B/b/file"
