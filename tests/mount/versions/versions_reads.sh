@@ -11,25 +11,26 @@
 nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups)
 chmod 755 "$WORK"
 
-# The requests so far, for pages and of all other kinds. Reading the counts adds the same numbers each time, apart from
-# FORGET and RELEASE, which the kernel sends in the background.
-page_requests() { awk '$1 ~ /^read(link)?$/ { sum += $2 } END { print sum }' <<<"$1"; }
-other_requests() { awk '$1 !~ /^read(link)?$|forget|release/ { sum += $2 } END { print sum }' <<<"$1"; }
-# excess COUNTER FIRST SECOND THIRD: by how much the counter has grown more in the second interval than in the first
-excess() { echo $(($("$1" "$4") - 2 * $("$1" "$3") + $("$1" "$2"))); }
 refaults() { "$(dirname "$0")/../support/refaults"; }
 read_often() { for _ in {1..100}; do : "$(<"$1")" && [[ -s $1 ]] || return; done; }
+# Reading the counts adds the same numbers each time, apart from FORGET and RELEASE, which the kernel sends in the
+# background. An evicted page may cost a READ or a READLINK, after which the kernel asks for the access time.
 costs_nothing() { # FILE...
-    local file first second third evicted
+    local file evicted
     eventually is_announced
     for file; do read_often "$file" || return; done
-    first=$(cat "$B/.pact/calls") first=$(cat "$B/.pact/calls") second=$(cat "$B/.pact/calls")
+    for file in first first second; do cat "$B/.pact/calls" >"$WORK/$file"; done
     pause "${IDLE_MS:-0}"
     evicted=$(refaults)
     for file; do read_often "$file" || return; done
-    evicted=$(($(refaults) - evicted)) third=$(cat "$B/.pact/calls")
-    echo "$evicted evicted pages were read again. The counts:" && paste <(echo "$first") <(echo "$second") <(echo "$third")
-    (($(excess other_requests "$first" "$second" "$third") == 0 && $(excess page_requests "$first" "$second" "$third") <= evicted))
+    evicted=$(($(refaults) - evicted))
+    cat "$B/.pact/calls" >"$WORK/third"
+    awk -v evicted="$evicted" '
+        $1 !~ /forget|release/ { more[$1 ~ /^read(link)?$/ ? "pages" : $1 == "getattr" ? $1 : "others"] += weight * $2 }
+        END {
+            printf "%d evicted pages; requests: %d for pages, %d GETATTR, %d others\n", evicted, more["pages"], more["getattr"], more["others"]
+            exit !(more["pages"] <= evicted && more["getattr"] <= more["pages"] && more["others"] == 0)
+        }' weight=1 "$WORK/first" weight=-2 "$WORK/second" weight=1 "$WORK/third"
 }
 attributes() { find "$1" -printf '%P %y %m %n %s %T@\n' | sort; }
 version_of() { getfattr --only-values -n user.pact.version "$1" 2>/dev/null; }
