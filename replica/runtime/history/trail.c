@@ -159,8 +159,10 @@ static void evict(struct audit_trail *trail)
 
 static void drop_after(struct audit_trail *trail, uint64_t zxid)
 {
-    while (trail->rows && trail->rows->prev->at.zxid > zxid)
-        drop_row(trail, trail->rows->prev->owner, trail->rows->prev);
+    for (struct row *row = trail->rows ? trail->rows->prev : NULL, *before; row && row->at.zxid > zxid; row = before) {
+        before = row == trail->rows ? NULL : row->prev;
+        drop_row(trail, row->owner, row);
+    }
     for (struct owner *owner = trail->owners; owner; owner = owner->next)
         owner->gap_last.zxid = owner->gap_after < zxid ? number_min(owner->gap_last.zxid, zxid) : 0;
     trail->begin.zxid = number_min(trail->begin.zxid, zxid);
