@@ -280,7 +280,11 @@ static void handshakes_keep_nobody_out(void **state)
 
 /* --- load --- */
 
-enum { LOAD_MESSAGES = 50000, LOAD_BIG = 40 };
+/* The way back may have the smaller window. So the echoes of LOAD_AHEAD messages must fit into the server's queue. */
+enum { LOAD_MESSAGES = 50000, LOAD_BIG = 40, LOAD_SMALL_BYTES = 700, LOAD_AHEAD = 4 * LOAD_MESSAGES / LOAD_BIG };
+_Static_assert(LOAD_AHEAD < LIMIT_LINK_QUEUE_MESSAGES &&
+                   5 * LIMIT_MESSAGE_BYTES + LOAD_AHEAD * LOAD_SMALL_BYTES < LIMIT_LINK_QUEUE_BYTES,
+               "the echoes fit into the queue");
 
 /* Both directions full, of small and of large messages, while the server hears nothing for long stretches: with the
  * credit window not one frame is dropped, or the links would have gone down. */
@@ -299,7 +303,8 @@ static void nothing_is_lost_under_load(void **state)
     UNTIL(load[0].ups == 1 && load[1].ups == 1);
     for (unsigned i = 0; i < LOAD_MESSAGES; i++)
         for (size_t c = 0; c < 2; c++) {
-            const size_t len = i % (LOAD_MESSAGES / LOAD_BIG) == 0 ? LIMIT_MESSAGE_BYTES : i % 700;
+            const size_t len = i % (LOAD_MESSAGES / LOAD_BIG) == 0 ? LIMIT_MESSAGE_BYTES : i % LOAD_SMALL_BYTES;
+            UNTIL(i - load[c].messages < LOAD_AHEAD);
             assert_int_equal(link_send(dial_link(load[c].dial), message, len, loop_now_ms()), ERR_OK);
             if (link_queued_bytes(dial_link(load[c].dial)) > 4 * MIB || i % 5000 == 0)
                 UNTIL(link_queued_bytes(dial_link(load[c].dial)) < MIB);
