@@ -9,6 +9,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
+#include "proto/base/limits.h"
 #include "proto/base/little_endian.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -127,7 +128,7 @@ static bool is_lzma(struct layer *from)
 static void *open_liblzma(lzma_ret (*begin)(lzma_stream *stream, uint64_t memory_bytes, uint32_t flags))
 {
     lzma_stream *stream = mem_new(sizeof *stream);
-    if (begin(stream, UINT64_MAX, 0) != LZMA_OK)
+    if (begin(stream, (uint64_t)LIMIT_TAR_LZMA_BYTES, 0) != LZMA_OK)
         abort();
     return stream;
 }
@@ -166,6 +167,8 @@ static enum decoded decode_liblzma(void *state, struct layer *from, uint8_t *to,
     *len -= stream->avail_out;
     if (code == LZMA_MEM_ERROR)
         layer_fail(from, "there is not enough memory to decompress it");
+    if (code == LZMA_MEMLIMIT_ERROR)
+        layer_fail(from, "its compression has a dictionary of more than 1.5 GiB");
     return judge(code == LZMA_STREAM_END, code == LZMA_OK || code == LZMA_BUF_ERROR);
 }
 

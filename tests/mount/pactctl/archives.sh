@@ -94,6 +94,12 @@ for command in gzip bzip2 'xz -0' 'lzip -0' zstd lz4 'lz4 -l'; do
     check "$command without its last bytes is refused" is_refused short
 done
 rm small/blocks
+with_dictionary() { # SIZE: its four bytes, the lowest first
+    tar -C small -cf - . | lzma -0 >archive && printf %b "$1" | dd of=archive bs=1 seek=1 conv=notrunc status=none
+}
+check "lzma's largest dictionary is imported" has_file with_dictionary '\x00\x00\x00\x60'
+with_dictionary '\x00\x00\x00\xe0'
+check "a larger dictionary is refused" grep 'more than 1.5 GiB' <(ctl import -n - /small <archive 2>&1)
 echo >small/$'\x1f\x8b\x08'
 check "a first name may begin like gzip" has_file tar -C small -cf archive $'\x1f\x8b\x08' web.conf
 
