@@ -63,17 +63,20 @@ static void read_keys_again(struct replica_options *options)
         options->keys = keys;
 }
 
-/* Restarts the replica after a new epoch could not be written to a full disk. It retries until there is space. */
+/* Restarts the replica after a new epoch could not be written to a full disk, because Zab cannot take an epoch back.
+ * The new replica waits for space with its ports open, so that its peers and its monitoring learn why it does not
+ * serve. */
 static int serve_again(const struct replica_options *options)
 {
     char text[512] = "";
     struct replica *replica;
     struct replica_options again = *options;
-    int code = ERR_NO_SPACE;
     again.needs_space = true;
     read_keys_again(&again);
-    report(REPORT_ERROR, "the disk is full: the replica has stopped, and begins anew when there is space");
     signals_mask_end(SIG_UNBLOCK);
+    int code = replica_open(&again, &replica, text, sizeof text);
+    if (code == ERR_NO_SPACE)
+        report(REPORT_ERROR, "the disk is full: the replica has stopped, and begins anew when there is space");
     while (code == ERR_NO_SPACE) {
         sleep(1);
         code = replica_open(&again, &replica, text, sizeof text);

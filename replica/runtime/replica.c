@@ -271,14 +271,6 @@ static struct replica *new_replica(const struct replica_options *options)
     return replica;
 }
 
-static int write_epochs(struct replica *replica, struct epochs epochs, char *text, size_t text_len)
-{
-    int code = store_set_epochs(replica->store, epochs);
-    if (code != ERR_OK)
-        snprintf(text, text_len, "%s", store_error(replica->store));
-    return code;
-}
-
 /* Marks the epochs below `first` as seen, so that the next epoch is `first`. Once that has begun the option has no
  * effect, and may stay on the command line. */
 static int take_first_epoch(struct replica *replica, uint32_t first, char *text, size_t text_len)
@@ -291,7 +283,8 @@ static int take_first_epoch(struct replica *replica, uint32_t first, char *text,
                          "it has already reached epoch %u: only a new ensemble can begin with %u", epochs.accepted,
                          first);
     epochs.accepted = first - 1;
-    return write_epochs(replica, epochs, text, text_len);
+    const int code = store_set_epochs(replica->store, epochs);
+    return code == ERR_OK ? ERR_OK : error_say(code, text, text_len, "%s", store_error(replica->store));
 }
 
 /* Opens the store, sets the first epoch if asked to, loads the state into memory, and checks whose it is. */
@@ -304,8 +297,6 @@ static int load(struct replica *replica, const struct replica_options *options, 
         report(REPORT_WARN, "%s", store_notice(replica->store));
     audit_keep_open(replica, options->history.span_ms);
     code = take_first_epoch(replica, options->first_epoch, text, text_len);
-    if (code == ERR_OK && options->needs_space) /* Writing the epochs again shows that a new epoch would fit. */
-        code = write_epochs(replica, store_epochs(replica->store), text, text_len);
     if (code != ERR_OK)
         return code;
     if (replica->ensemble.member_count > 0)
@@ -365,6 +356,8 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
     report(REPORT_INFO, "replica %u: %" PRIu64 " znodes at zxid %" PRIx64 ", epoch %u, loaded in %" PRIu64 " ms",
            replica->id, state_nodes(replica->state), state_zxid(replica->state), store_epochs(replica->store).current,
            clock_ms() - replica->started_ms);
+    if (options->needs_space)
+        pipeline_lacks_epoch_space(replica);
     *out = replica;
     return ERR_OK;
 }

@@ -61,7 +61,7 @@ struct replica_options {
      * replica reports nothing about its memory to the others.
      */
     bool watches_memory;
-    bool needs_space;  /* Opening fails with ERR_NO_SPACE unless an epoch can be made durable. */
+    bool needs_space;  /* The replica counts as full until an epoch can be made durable. */
     bool ends_quickly; /* Skip the last snapshot, because the next process waits for the data directory. */
     void (*ready)(void *arg, uint16_t port); /* called in the loop's thread when serving begins; may be NULL */
     void *ready_arg;

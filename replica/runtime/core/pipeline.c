@@ -28,6 +28,12 @@ void pipeline_disk_full(struct replica *replica, const char *cause)
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
 }
 
+void pipeline_lacks_epoch_space(struct replica *replica)
+{
+    pipeline_disk_full(replica, "a new epoch does not fit");
+    replica->need = SPACE_FOR_EPOCH;
+}
+
 static void store_failed(struct replica *replica, int code, const char *what)
 {
     if (code == ERR_NO_SPACE)
@@ -65,17 +71,21 @@ void pipeline_sync(struct replica *replica)
                                                         .commits_early = commits_early(replica)});
 }
 
-/* The disk counts as full until the log's next segment fits, even if a small entry would fit into the present one. */
+/* A log counts as full until its next segment fits, even if a small entry would fit into the present one. An epoch asks
+ * for less, because a replica must serve before it can write the snapshot that frees its log. Saving the present epochs
+ * again shows that a new one would fit. */
 bool pipeline_retry(struct replica *replica, uint64_t now_ms)
 {
     if (!replica->full || now_ms < replica->retry_ms)
         return false;
-    int code = store_prepare(replica->store);
+    const bool for_log = replica->need == SPACE_FOR_LOG;
+    int code = for_log ? store_prepare(replica->store) : store_set_epochs(replica->store, store_epochs(replica->store));
     if (code != ERR_OK) {
-        store_failed(replica, code, "making room in the log");
+        store_failed(replica, code, for_log ? "making room in the log" : "saving the epoch");
         return false;
     }
     replica->full = false;
+    replica->need = SPACE_FOR_LOG;
     if (replica->ensemble.install_failure.health == INSTALL_WELL) /* Otherwise only the next snapshot can tell. */
         report(REPORT_INFO, "the disk has space again: writes go on");
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});

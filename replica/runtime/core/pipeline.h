@@ -27,6 +27,8 @@ uint64_t pipeline_applied(const struct replica *replica);
 bool pipeline_cut(struct replica *replica, uint64_t zxid);
 /* Takes the replica out of service until pipeline_retry finds space. Nothing may be appended and not synced. */
 void pipeline_disk_full(struct replica *replica, const char *cause);
+/* Does the same for a replica that has not begun yet, and whose last run could not save an epoch. */
+void pipeline_lacks_epoch_space(struct replica *replica);
 /* Checks whether a full disk has space again, and returns true if it has. */
 bool pipeline_retry(struct replica *replica, uint64_t now_ms);
 

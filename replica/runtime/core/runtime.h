@@ -294,6 +294,8 @@ struct ensemble_part {
     uint32_t unlisted;     /* the non-member that was last reported; 0: none */
 };
 
+enum space_need { SPACE_FOR_LOG, SPACE_FOR_EPOCH };
+
 /* The fields that are in no part belong to the write path and to the loop (replica/runtime/core). */
 struct replica {
     uint32_t id;
@@ -329,6 +331,7 @@ struct replica {
     size_t pending_bytes;    /* appended and not synced */
     uint64_t apply_until_ms; /* the end of this turn's time for applying */
     bool full;               /* no space on disk: nothing is accepted */
+    enum space_need need;    /* full: what must fit before the replica goes on */
     uint64_t retry_ms;       /* full: when to try again */
     uint64_t started_ms;     /* for the uptime */
     uint64_t elections;      /* how often it has begun to serve */

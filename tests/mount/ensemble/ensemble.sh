@@ -253,10 +253,14 @@ start_replica $f
 check "on a small disk it follows" eventually follows $f
 dd if=/dev/zero of="$WORK/disk/ballast" bs=1M 2>/dev/null
 kill_replica "$l"
-check "full, it cannot promise a new leader anything, and says so" eventually logged $f 'begins anew when there is space'
+check "full, it cannot promise a new leader anything, and says so" eventually logged $f 'a new epoch does not fit'
 check "a write is refused or unknown" grep -qE '^(EROFS|ETIMEDOUT)$' <(op mkdir "$m1/full")
 sees_full() { status_of "$1" | grep "\"id\":$2,\"role\":\"full\""; }
 check "the one that is left knows that, too" eventually sees_full $((6 - l - f)) $f
+stop_replica $((6 - l - f))
+start_replica $((6 - l - f))
+check "  and learns it again after a restart" eventually sees_full $((6 - l - f)) $f
+check "the full replica answers status itself" sees_full $f $f
 rm "$WORK/disk/ballast"
 check "with space it is there again by itself" eventually leader
 check "and writes go on" eventually answers OK mkdir "$m1/space"

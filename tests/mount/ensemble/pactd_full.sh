@@ -71,15 +71,16 @@ check "an embedded one ends with status 1 (is $status)" test $status = 1
 check "and pactfs says why" grep -q "^pactfs: $embedded: .*disk is full" "$WORK/err"
 check "after one error" test "$(grep -c ' error ' "$WORK/err")" = 1
 start_unserved
-check "pactd waits for space" eventually grep -q 'begins anew when there is space' "$WORK/pactd.log"
+check "pactd waits for space" eventually grep -q 'a new epoch does not fit' "$WORK/pactd.log"
 kill "$PACTD_PID"
 check "  ends with status 0 when told to" wait "$PACTD_PID"
 start_unserved
 PATIENCE=3 eventually false # in which it looks for space more than once
 check "  looks without a word" test "$(grep -c ' error ' "$WORK/pactd.log")" = 2
-check "  does not serve" not grep -q 'serving on' "$WORK/pactd.log"
+check "  does not serve" not ctl get /count
+check "  tells status that it is full" grep -q '"role":"full"' <(ctl --json status)
 rm "$WORK/disk/fill"
-started "$WORK/pactd.log" "$PACTD_PID" 'serving on port' pactd
+started "$WORK/pactd.log" "$PACTD_PID" 'has space again' pactd
 check "  and when there is some it serves what was there" test "$(ctl get /count)" = after
 check "  and writes" ctl set /count again
 stop_pactd
