@@ -10,6 +10,7 @@
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/os/clock.h"
 
 enum {
@@ -329,10 +330,15 @@ uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino)
 {
     files_lock(mount);
     struct file *file = files_find(mount, ino);
-    const uint64_t committed = file ? data_size(file->written.committed.data) : 0;
-    const uint64_t size = file ? written_kernel_size(&file->written, committed) : 0;
+    const struct pending_version *version;
+    uint64_t content = file ? data_size(file->written.committed.data) : 0;
+    const uint64_t size = file ? written_kernel_size(&file->written, content) : 0;
+    DL_FOREACH((file ? file->written.versions : NULL), version)
+    {
+        content = number_max(content, data_size(version->stage.view));
+    }
     files_unlock(mount);
-    return size > committed ? size : 0;
+    return size > content ? size : 0;
 }
 
 bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat)

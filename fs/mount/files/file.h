@@ -81,7 +81,8 @@ bool files_in_flux(struct files *files, fuse_ino_t ino);
 /* Returns whether a file is open and has no name. If so, *last is its data (a reference for the caller). */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 
-uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino); /* written_kernel_size, or 0 if it is the tree's */
+/* Returns written_kernel_size if that size lies beyond all content that the kernel's pages can get, and otherwise 0. */
+uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino);
 
 /* Applies to *stat what the thread sees beyond the tree. Returns whether there is anything. */
 bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat);

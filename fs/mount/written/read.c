@@ -279,8 +279,9 @@ static bool is_replaced_by_child(const struct descriptor *descriptor)
 
 /* The kernel ends a copy at its own size without asking. So that size must reach as far as any open descriptor may
  * read, for a copy through a descriptor that is behind must come to the mount to be refused. But the size must be exact
- * while the pages serve a descriptor that is not behind. The ancestors of a writer need the exact size too, because
- * the kernel derives the offset after an append from that size. */
+ * while the pages serve a descriptor that is not behind. If that descriptor sees a hidden version, the size of a caller
+ * who does not see the version is not the exact one. The ancestors of a writer need the exact size too, because the
+ * kernel derives the offset after an append from that size. */
 uint64_t written_kernel_size(struct written_file *file, uint64_t size)
 {
     const struct descriptor *descriptor;
@@ -297,9 +298,11 @@ uint64_t written_kernel_size(struct written_file *file, uint64_t size)
     DL_FOREACH((is_hidden || file->behind ? file->descriptors : NULL), descriptor)
     {
         const bool reads_on = descriptor->reads && descriptor->bookmark->progress < PROGRESS_PAST_END;
-        if (descriptor->paged && !descriptor->behind_prev)
+        const struct sight sight = look(file, descriptor, &(struct family){0});
+        const bool sees_other_size = is_hidden && sight.own && data_size(sight.data) != size;
+        if (descriptor->paged && !descriptor->behind_prev && !sees_other_size)
             return size;
-        if (reads_on && !is_replaced_by_child(descriptor) && !look(file, descriptor, &(struct family){0}).own)
+        if (reads_on && !is_replaced_by_child(descriptor) && !sight.own)
             needed = number_max(needed, descriptor->bookmark->size);
     }
     return is_hidden ? needed : number_max(needed, size);

@@ -133,6 +133,23 @@ def copy_after_rename(scene):
     expect('the copy', writer(calls.read_by_sendfile, fd, 100, 0), NEW)
 
 
+@case(1, 'the stat of another process changes no {result} of a writer that has used pages, and writes a {size} version', local=True,
+      size=('longer', 'shorter'), result=('copy', 'offset'))
+def after_foreign_stat(scene, size, result):
+    old, new = (OLD, NEW) if size == 'longer' else (NEW, OLD)
+    scene.plant('f', old)
+    writer, fd = scene.writing('f', None, O_RDWR)
+    expect('the first copy', writer(calls.read_by_sendfile, fd, 100, 0), old)
+    _, appending = scene.writing('f', None, O_WRONLY | O_APPEND, writer)
+    scene.writing('f', new, process=writer)
+    Process()(os.stat, scene.here('f'))
+    if result == 'copy':
+        expect('the second copy', writer(calls.read_by_sendfile, fd, 100, 0), new)
+    else:
+        writer(os.write, appending, b'x')
+        expect('the offset after an append', writer(os.lseek, appending, 0, os.SEEK_CUR), len(new) + 1)
+
+
 # --- rule 2 ---
 
 @case(2, 'buffered writes are one change at {moment}', moment=('the last close', 'fsync', 'fdatasync', 'an append', 'O_SYNC', 'exit'))

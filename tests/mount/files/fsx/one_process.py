@@ -195,6 +195,12 @@ class Program:
         os.waitpid(pid, 0)
         return result
 
+    def stranger_stats(self, name):
+        """An unrelated process sees another size, which the kernel must not apply to this process."""
+        if not self.directory.startswith(TMPFS):
+            put(f'{TMPFS}/path', self._path(name).encode())
+            get(f'{TMPFS}/done')
+
     def pause(self, percent):
         """Sleeps until about the time at which the commit interval ends for the first writes."""
         if not self.directory.startswith(TMPFS):
@@ -209,7 +215,7 @@ class Program:
 WEIGHTS = dict(open=14, reopen=1, dup=2, close=5, read=6, pread=6, write=12, pwrite=6, lseek=4, ftruncate=4, truncate=2, fallocate=1,
                fstat=4, stat=3, cat=4, fsync=2, rename=2, link=2, linkat=2, unlink=1, chmod=1, fchmod=1, futimens=1, flock=3,
                sendfile_out=2, sendfile=1, copy_file_range=2, mmap=3, mmap_private=1, munmap=1, load=3, store=3, overwrite=1,
-               patch=1, append=1, child=5)
+               patch=1, append=1, child=5, stranger_stats=6)
 OF_CHILDREN = ('read', 'pread', 'write', 'pwrite', 'ftruncate', 'truncate', 'fstat', 'stat', 'cat', 'overwrite', 'patch', 'append')
 
 
@@ -273,8 +279,16 @@ def listing(steps, results):
     return ''.join(f'    {kind}{brief(arguments)} = {brief(result)}\n' for (kind, *arguments), result in zip(steps, results))
 
 
+def stat_on_request():
+    while True:
+        outcome(os.stat, get(f'{TMPFS}/path'))
+        put(f'{TMPFS}/done', b'')
+
+
 def compare(steps, local, here, there):
     expected = run(local, steps)
+    if any(step[0] == 'stranger_stats' for step in steps):
+        Process().begin(stat_on_request)
     try:
         results = Process()(run, here, steps, expected)
     except Failure as failure:
@@ -307,4 +321,7 @@ def play(steps):
 if __name__ == '__main__':
     TMPFS, HERE, THERE = sys.argv[2:5]
     INTERVAL_S = int(sys.argv[5]) / 1000 if sys.argv[5:] else 0
+    TMPFS = tempfile.mkdtemp(dir=TMPFS)
+    for fifo in 'path', 'done':
+        os.mkfifo(f'{TMPFS}/{fifo}')
     sys.exit(search(int(sys.argv[1]), generate, play))
