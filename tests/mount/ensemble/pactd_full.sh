@@ -75,9 +75,9 @@ check "pactd waits for space" eventually grep -q 'a new epoch does not fit' "$WO
 kill "$PACTD_PID"
 check "  ends with status 0 when told to" wait "$PACTD_PID"
 start_unserved
-PATIENCE=3 eventually false # in which it looks for space more than once
+eventually grep -q 'a new epoch does not fit' "$WORK/pactd.log"
+check "  does not serve" not ctl get /count # Until pactctl gives up, pactd looks for space more than once.
 check "  looks without a word" test "$(grep -c ' error ' "$WORK/pactd.log")" = 2
-check "  does not serve" not ctl get /count
 check "  tells status that it is full" grep -q '"role":"full"' <(ctl --json status)
 rm "$WORK/disk/fill"
 started "$WORK/pactd.log" "$PACTD_PID" 'has space again' pactd
