@@ -230,6 +230,41 @@ static bool releases_posix_locks(const struct handle *handle, uint64_t owner)
     return locks_hold(handle->mount->locks, &(struct op_unlock){.id = handle->id, .space = LOCK_POSIX, .owner = owner});
 }
 
+/* Returns whether the closer has filled the kernel's pages while other descriptors keep an older version. Those
+ * descriptors would copy the pages without a request. The caller holds the lock of the files. */
+static bool leaves_newer_pages(struct descriptor *descriptor)
+{
+    const bool leaves =
+        !descriptor->writes && descriptor->paged && !descriptor->behind_prev && descriptor->file->behind;
+    descriptor->paged &= !leaves;
+    return leaves;
+}
+
+/* Returns whether the closer's writes were dropped while another descriptor reads the file. A copy through that
+ * descriptor would get the pages and the size of those writes. The caller holds the lock of the files. */
+static bool leaves_dropped_writes(const struct descriptor *descriptor)
+{
+    const struct descriptor *other;
+    if (!descriptor->error && written_state(descriptor) != PENDING_DORMANT)
+        return false;
+    DL_FOREACH(descriptor->file->descriptors, other)
+    {
+        if (other != descriptor && other->reads)
+            return true;
+    }
+    return false;
+}
+
+static void flush_after_pages(struct call *call)
+{
+    struct handle *handle = call->handle;
+    if (handle_is_marked(handle, HANDOVER_WRITES))
+        mount_restore_pages(call->mount, handle->id);
+    else
+        mount_drop_pages(call->mount, handle->id);
+    locks_flush(handle, call->fi.lock_owner, call->req, call->finish_value);
+}
+
 /* A check of the path that gets no answer loses nothing, so only an unlock fails with the waiter's error. */
 static void finish_flush(struct call *call, const struct result *result)
 {
@@ -240,27 +275,21 @@ static void finish_flush(struct call *call, const struct result *result)
     struct written *written = files_lock(call->mount);
     const int code = atomic_load(&handle->user) != USED_BY_OPENER ? written_report(written, &handle->descriptor)
                                                                   : handle->descriptor.error;
+    const bool drops = handle->control == CONTROL_NONE &&
+                       (leaves_newer_pages(&handle->descriptor) || leaves_dropped_writes(&handle->descriptor));
     files_unlock(call->mount);
     pthread_mutex_unlock(&handle->lock);
-    locks_flush(handle, call->fi.lock_owner, call->req, code || !call->unlock.id ? code : result->code);
-}
-
-/* Returns whether the closer has filled the kernel's pages while other descriptors keep an older version. Those
- * descriptors would copy the pages without a request. */
-static bool leaves_newer_pages(struct handle *handle)
-{
-    struct descriptor *descriptor = &handle->descriptor;
-    files_lock(handle->mount);
-    const bool leaves = descriptor->paged && !descriptor->behind_prev && descriptor->file->behind;
-    descriptor->paged &= !leaves;
-    files_unlock(handle->mount);
-    return leaves;
-}
-
-static void drop_newer_pages(struct call *call)
-{
-    mount_drop_pages(call->mount, call->handle->id);
-    finish_flush(call, &(struct result){0});
+    const int reply = code || !call->unlock.id ? code : result->code;
+    if (!drops) {
+        locks_flush(handle, call->fi.lock_owner, call->req, reply);
+        return;
+    }
+    struct call *later = call_new(call->req, commits_go_on);
+    later->again = flush_after_pages;
+    later->handle = handle_ref(handle);
+    later->fi = call->fi;
+    later->finish_value = reply;
+    commits_go_on(later, &(struct result){0});
 }
 
 void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -284,9 +313,7 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         atomic_store(&handle->user, USED_BY_NOBODY);
     if (handle_is_marked(handle, HANDOVER_LOCKED))
         note_closer(handle, flusher);
-    const bool drops = !writes && !unlocks && leaves_newer_pages(handle);
-    struct call *call = call_new(req, drops ? commits_go_on : finish_flush);
-    call->again = drop_newer_pages;
+    struct call *call = call_new(req, finish_flush);
     call->handle = handle;
     call->fi = *fi;
     call->unlock.id = unlocks ? handle->id : 0;

@@ -28,11 +28,11 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat)
 }
 
 /* Past the end of file that the kernel knows, a mapping raises SIGBUS without asking us. Storing the last byte moves
- * that end, but would undo a writer's store to that byte, so files that are open for writing are skipped.
+ * that end, but would undo a writer's store to that byte. So the caller says whether a writer may have that byte.
  *
  * A reader of a longer, older version needs the end further out (attr.h). That byte must not begin a page, or the
  * kernel would take the page for complete. */
-static struct last_byte last_byte_of(struct mount *mount, uint64_t id)
+static struct last_byte last_byte_of(struct mount *mount, uint64_t id, bool is_written)
 {
     struct node_stat stat;
     struct data *data;
@@ -42,8 +42,7 @@ static struct last_byte last_byte_of(struct mount *mount, uint64_t id)
     const bool found = inode_data(mount, id, &stat, &data, &removed) == ERR_OK;
     if (kernel_size) {
         last.size = kernel_size + (kernel_size % LIMIT_BLOCK_BYTES == 1);
-    } else if (found && data_size(data) && !data_is_absent(data) &&
-               !files_has_writers(mount->files, inode_of(mount, id))) {
+    } else if (found && data_size(data) && !data_is_absent(data) && !is_written) {
         last.size = data_size(data);
         data_read(data, last.size - 1, &last.value, sizeof last.value);
     }
@@ -59,7 +58,16 @@ void mount_drop_pages(struct mount *mount, uint64_t id)
     const bool open = files_is_open(mount->files, ino);
     if (open) /* An open file may still be mapped. */
         inodes_set_paged(mount->inodes, id);
-    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), open ? last_byte_of(mount, id) : (struct last_byte){0});
+    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino),
+               open ? last_byte_of(mount, id, files_has_writers(mount->files, ino)) : (struct last_byte){0});
+}
+
+void mount_restore_pages(struct mount *mount, uint64_t id)
+{
+    const fuse_ino_t ino = inode_of(mount, id);
+    struct node_stat stat = {0};
+    const bool is_written = files_show(mount, ino, 0, &stat);
+    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), last_byte_of(mount, id, is_written));
 }
 
 void reply_entry(fuse_req_t req, const struct node_stat *stat)

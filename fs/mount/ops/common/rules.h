@@ -19,6 +19,8 @@ bool mount_visible(struct mount *mount, const struct node_stat *stat);
 /* Drops the kernel's cached pages of a file whose data changed, and tells the kernel if the file has grown. The rules
  * of pages_drop apply. */
 void mount_drop_pages(struct mount *mount, uint64_t id);
+/* Does the same for an open file whose buffered writes were dropped. The kernel still has their size. */
+void mount_restore_pages(struct mount *mount, uint64_t id);
 
 /* Replies with the entry of a new name, which the kernel must not cache, and counts the lookup. */
 void reply_entry(fuse_req_t req, const struct node_stat *stat);

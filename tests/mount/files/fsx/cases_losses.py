@@ -45,6 +45,25 @@ def killed_after(scene, how):
     expect_old(scene)
 
 
+@case(8, 'an open descriptor copies all of the old version after the writer {how} ({copies} before)', copies=('no copy', 'a copy'),
+      how=('has emptied the file and is killed', 'has written and is killed', 'has closed in vain'))
+def copy_after_loss(scene, how, copies):
+    scene.mkdir('small')
+    scene.plant('small/f', MUCH)
+    reader, fd = scene.writing('small/f', None, O_RDWR)
+    if copies == 'a copy':
+        reader(calls.read_by_sendfile, fd, len(MUCH), 0)
+    writer, written = scene.writing('small/f', None if 'emptied' in how else NEW)
+    if 'killed' in how:
+        writer.kill()
+    else:
+        writer(os.pwrite, written, NEW, len(MUCH))
+        writer(calls.read_by_sendfile, scene.writing('small/f', None, O_RDWR, writer)[1], len(NEW), 0)
+        scene.limit('small', len(MUCH))
+        expect('the close', calls.outcome(writer, os.close, written), 'EDQUOT')
+    expect('the copy', reader(calls.read_by_sendfile, fd, 2 * len(MUCH), 0), MUCH)
+
+
 @case(8, 'the next holder finds the old version after a holder of {kind} is killed (lock opened {order})', kind=('flock', 'fcntl'),
       order=('first', 'last'))
 def killed_holder(scene, kind, order):
