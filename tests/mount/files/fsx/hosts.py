@@ -312,6 +312,9 @@ class Play:
         if not possible:
             raise Failure('the rules allow ' + ' or '.join(sorted({brief(expected) for _, expected in successors})))
 
+        if any(buffer.overtaken for world in possible for buffer in world.buffers):
+            calls.catch_up(*self.hosts)  # No call waits for the commit of the writes that a truncation has overtaken.
+
         def agrees():
             self.seen = calls.outcome(self.observe)
             return any(world.committed() == self.seen for world in possible)
