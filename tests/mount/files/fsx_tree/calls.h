@@ -54,6 +54,8 @@ void do_blink(int host);
 void do_listen(int host);
 /* Notes that each watch of the file is owed these events. */
 void watches_owe(const struct file *file, uint32_t mask);
+/* Notes that the team has appended to the file. The close is reported after close(2), if the key still allows that. */
+void watches_owe_late_close(const struct file *file);
 /* Notes which watched files have lost their last visible name. It runs after each operation. */
 void watches_review(void);
 

@@ -44,12 +44,15 @@ static struct file *note_created(int host, int name, struct content content)
     return state->at[name];
 }
 
-static void note_written(int host, struct file *file, struct content content)
+static void note_written(int host, struct file *file, struct content content, int flags)
 {
+    const bool closes_late = host == TEAM && flags & O_APPEND;
     model_change();
     model_write(file, content);
     model_changed(host);
-    watches_owe(file, IN_MODIFY | IN_CLOSE_WRITE);
+    watches_owe(file, closes_late ? IN_MODIFY : IN_MODIFY | IN_CLOSE_WRITE);
+    if (closes_late)
+        watches_owe_late_close(file);
 }
 
 /* --- calls that do not wait for the other host's changes --- */
@@ -85,7 +88,7 @@ void do_rewrite(int host)
     tell("%s: rewrite f%d%s", host_name(host), name, file ? "" : ", which is new");
     const struct content content = write_file(name_path(host, name, "").text, O_TRUNC, (struct content){0});
     if (file)
-        note_written(host, file, content);
+        note_written(host, file, content, O_TRUNC);
     else
         note_created_unsynced(host, name, content);
 }
@@ -103,7 +106,7 @@ void do_append(int host)
     const struct content content = write_file(name_path(host, name, "").text, O_APPEND, before);
     if (!file) /* The other host may see the new file before its first append. */
         file = note_created_unsynced(host, name, before);
-    note_written(host, file, content);
+    note_written(host, file, content, O_APPEND);
 }
 
 void do_chmod(int host)

@@ -16,6 +16,7 @@ struct watch {
     const struct file *file; /* NULL: the slot is free */
     int descriptor, name;    /* the name that the file had when the watch began */
     uint32_t owed, heard;    /* since the last do_listen */
+    uint32_t owed_in_grant;  /* owed too, unless the file leaves the team's grant */
     bool gone;               /* the file has lost its last visible name */
 };
 
@@ -84,11 +85,23 @@ void watches_owe(const struct file *file, uint32_t mask)
     }
 }
 
+void watches_owe_late_close(const struct file *file)
+{
+    struct watch *local = watch_of(&listeners[TEAM], file), *remote = watch_of(&listeners[FULL], file);
+    if (local)
+        local->owed |= IN_CLOSE_WRITE;
+    if (remote)
+        remote->owed_in_grant = IN_CLOSE_WRITE;
+}
+
 void watches_review(void)
 {
     for (int host = 0; host < HOSTS; host++)
-        for (struct watch *watch = listeners[host].watches; watch < listeners[host].watches + WATCHES_EACH; watch++)
+        for (struct watch *watch = listeners[host].watches; watch < listeners[host].watches + WATCHES_EACH; watch++) {
             watch->gone |= watch->file && !model_is_visible(host, watch->file);
+            if (watch->file && !model_is_visible(TEAM, watch->file))
+                watch->owed_in_grant = 0;
+        }
 }
 
 /* --- listening --- */
@@ -128,12 +141,13 @@ static bool is_paid(const struct watch *watch)
 static void settle_watch(struct listener *listener, struct watch *watch)
 {
     tell("watch %d, of what was f%d%s", watch->descriptor, watch->name, watch->gone ? " and has gone" : "");
+    watch->owed |= watch->owed_in_grant;
     while (!is_paid(watch))
         if (!take_events(listener, patience_ms()))
             fault("the watch's events", watch->gone ? GONE : watch->owed, watch->heard);
     if (!watch->gone)
         expect("the end of a watch whose file has a name", 0, watch->heard & (IN_DELETE_SELF | IN_IGNORED));
-    watch->owed = watch->heard = 0;
+    watch->owed = watch->owed_in_grant = watch->heard = 0;
     if (watch->gone) {
         inotify_rm_watch(listener->fd, watch->descriptor);
         watch->file = NULL;
