@@ -71,7 +71,7 @@ class Descriptor:
     named: bool = False  # Its process has made a name, which may be a lock, since the last read.
     at_end: bool = False  # Its last read reached the end, so fstat may show the newest version, as pollers need.
     told: bool = False  # fstat has done so.
-    shown: bytes = None  # the content that the last read saw, if it had another process's buffered writes
+    shown: bytes = None  # the content that the last read saw, if it had buffered writes
     began: int = None  # where the last read began
     position: int = None  # where the last read ended
     read_start: bool = False
@@ -181,7 +181,10 @@ class World:
             buffer.outdated |= buffer.file == number and buffer.edits == (EMPTY,) and not file.creator
         for descriptor in self.opened(number):
             if descriptor.process in writers or file.creator:
+                scan = descriptor.position, descriptor.shown
                 self.move_on(descriptor)
+                if len(writers) > 1 and EMPTY not in edits:  # Rule 6 also covers a writer over whose bytes another one has written.
+                    descriptor.position, descriptor.shown = scan
             elif EMPTY in edits:
                 # To fill an empty file is also to append to it. A process that has emptied the file sees an empty file too.
                 own = self.own(descriptor.process, number)
@@ -458,7 +461,7 @@ class World:
             begins = not descriptor.used or (offset == 0 and descriptor.read_start)
             version = self.version_for(descriptor, offset)
             content = self.seen_by(process, descriptor.file, version, begins)
-            descriptor.shown = None if content == version or self.own(process, descriptor.file) else content
+            descriptor.shown = None if content == version else content
         data = content[offset:offset + length]
         descriptor.ends = 0 if data else descriptor.ends + 1
         descriptor.late_ends = 0 if data or not descriptor.replaced else descriptor.late_ends + 1
