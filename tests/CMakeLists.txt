@@ -174,7 +174,7 @@ function(add_mount_test test script)
   endif()
 endfunction()
 # The tests of events run a second time on mounts that may not use file handles. Only the short ones do so without --soak.
-set(short_by_name fanotify ghost_border ghost_both ghost_foreign ghost_forgotten ghost_kinds ghost_links ghost_moving missed)
+set(short_by_name fanotify ghost_arrivals ghost_border ghost_both ghost_foreign ghost_forgotten ghost_kinds ghost_links ghost_moving missed)
 foreach(script ${mount_scripts})
   get_filename_component(name ${script} NAME_WE)
   add_mount_test(mount.${name} ${script})

@@ -187,6 +187,8 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     ghost.own = changes->session && changes->session == ghosts->mount->own_session;
     if (!set_kind(replaced ? next : change, &ghost) || !set_root(ghosts->mount, &ghost))
         return 1;
+    ghost.returns = ghost.kind == GHOST_CREATE && ghost.node_kind == KIND_DIRECTORY && !told &&
+                    kernel_knows(ghosts->mount, ghost.id);
     char hidden_name[GHOST_HIDDEN_NAME_BYTES];
     set_hidden(ghosts, change, &ghost, hidden_name);
     if (replaced) {

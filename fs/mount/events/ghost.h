@@ -4,8 +4,8 @@
  * mount; the kernel asks the daemon, the daemon recognises the ghost by its thread id, changes
  * nothing, answers success, and the kernel raises the events.
  *
- * The rules: no handler and no apply ever waits for a ghost; ghost threads hold no lock that a handler needs. The one
- * exception is the OPEN of execve, which waits for a limited time (ghost_exec.h). */
+ * The rules: no handler and no apply ever waits for a ghost; ghost threads hold no lock that a handler needs. Two
+ * requests wait for a limited time: the OPEN of execve (ghost_exec.h), and the LOOKUP of a moved directory. */
 #ifndef PACT_GHOST_H
 #define PACT_GHOST_H
 
@@ -49,6 +49,11 @@ void ghosts_announce_close(struct ghosts *ghosts, uint64_t id);
 /* Raises MODIFY for the watchers of a virtual file (.pact/session …) whose content changed. `ino` is the kernel's
  * number. */
 void ghosts_touch_virtual(struct ghosts *ghosts, fuse_ino_t ino);
+
+/* Call this before a LOOKUP is answered, in a handler's thread and outside the gate. If the kernel still has the
+ * directory of this name elsewhere, it lets running ghosts finish for up to 20 ms, and holds back the others. It does
+ * nothing if `ghosts` is NULL. */
+void ghosts_yield(struct ghosts *ghosts, pid_t tid, uint64_t parent, const char *name);
 
 struct ghosts_info {
     uint64_t pending;   /* not yet announced */

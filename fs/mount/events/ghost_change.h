@@ -38,14 +38,26 @@ struct ghost_change {
     bool reopened;   /* DATA, CREATE: the file was written again after the close, so MODIFY follows CLOSE_WRITE */
     bool own; /* DATA: this mount committed it, so its kernel raises all events except the MODIFY after the commit. */
     bool nameless; /* DATA, ATTR: the node was renamed through this mount, so it is opened by its inode. */
+    bool returns;  /* CREATE: the kernel still has this directory, which had left the key's grant. */
     uint64_t zxid; /* The entry that made the change, or 0 if there is none. */
     const char *name, *to_name;
 };
+
+/* Returns whether a change of this kind creates, deletes or renames. */
+bool ghost_structural(enum ghost_kind kind);
 
 /* Returns the znode that loses its name in a DELETE or a RENAME, or 0. */
 static inline uint64_t ghost_unlinked(const struct ghost_change *change)
 {
     return change->kind == GHOST_DELETE ? change->id : change->other;
+}
+
+/* Returns whether the change takes a directory from one directory to another. */
+static inline bool ghost_moves_directory(const struct ghost_change *change)
+{
+    return change->to_parent && change->to_parent != change->parent &&
+           (change->node_kind == KIND_DIRECTORY ||
+            (change->kind == GHOST_EXCHANGE && change->other_kind == KIND_DIRECTORY));
 }
 
 /* Returns the directory that the change removes or replaces, or 0. */

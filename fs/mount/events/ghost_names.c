@@ -40,6 +40,27 @@ void ghost_unindex_names(struct ghost_queue *queue, struct waiting *job)
     }
 }
 
+static bool brings_directory(const struct named *named)
+{
+    const struct ghost_change *change = &named->job->job.change;
+    const bool is_target = named == &named->job->names[1];
+    if (change->kind == GHOST_CREATE)
+        return change->returns;
+    return (is_target || change->kind == GHOST_EXCHANGE) && change->parent != change->to_parent &&
+           (is_target ? change->node_kind : change->other_kind) == KIND_DIRECTORY;
+}
+
+bool ghost_queue_moves_here(struct ghost_queue *queue, uint64_t directory, const char *name)
+{
+    const struct named *named;
+    DL_FOREACH((queue->jobs ? *bucket_of_name(queue, directory, name) : NULL), named)
+    {
+        if (!named->job->told && named->directory == directory && !strcmp(named->name, name) && brings_directory(named))
+            return true;
+    }
+    return false;
+}
+
 /* Describes what a local change does to one name: which node had it before, and whether any node has it afterwards. */
 struct own_name {
     uint64_t directory;

@@ -17,6 +17,7 @@
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/versions/version_settle.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/os/clock.h"
 #include "replica/os/signals.h"
 
@@ -49,6 +50,7 @@ static void destroy(struct ghosts *ghosts)
     pthread_cond_destroy(&ghosts->rest);
     pthread_cond_destroy(&ghosts->stuck);
     pthread_cond_destroy(&ghosts->ended);
+    pthread_cond_destroy(&ghosts->yield.finished);
     pthread_mutex_destroy(&ghosts->lock);
     free(ghosts->mountpoint);
     if (ghosts->stop >= 0)
@@ -94,6 +96,7 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     int error = !wanted ? 0 : ghosts->refused ? -EPERM : ghost_perform(thread, &job->change);
     pthread_mutex_lock(&ghosts->lock);
     thread->job = NULL;
+    pthread_cond_broadcast(&ghosts->yield.finished);
     wanted &= !job->is_void || !error;
     ghosts->done += wanted && !error;
     ghosts->failed += wanted && error;
@@ -115,7 +118,8 @@ static uint64_t barred_until_ms(const struct mount *mount, const struct ghost_ch
 /* Gives the job back to the queue if it is too early. Returns whether it did. Locked. */
 static bool defer_if_barred(struct ghosts *ghosts, struct ghost_job *job)
 {
-    const uint64_t until_ms = barred_until_ms(ghosts->mount, &job->change);
+    const uint64_t until_ms =
+        number_max(barred_until_ms(ghosts->mount, &job->change), ghosts_yield_until_ms(ghosts, &job->change));
     if (!until_ms)
         return false;
     ghost_queue_defer(ghosts->queue, job, until_ms * UINT64_C(1000000));
@@ -319,6 +323,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
     condition_init(&ghosts->rest);
     condition_init(&ghosts->stuck);
     condition_init(&ghosts->ended);
+    condition_init(&ghosts->yield.finished);
     ghosts->queue = ghost_queue_new(LIMIT_GHOSTS, parent_of_znode, mount);
     ghosts->execs = execs_new();
     ghosts->ids = id_map_new();

@@ -259,12 +259,6 @@ static struct waiting *copy(const struct ghost_change *change)
     return job;
 }
 
-static bool moves_directory(const struct ghost_change *change)
-{
-    return change->node_kind == KIND_DIRECTORY ||
-           (change->kind == GHOST_EXCHANGE && change->other_kind == KIND_DIRECTORY);
-}
-
 static void stand_in_lanes(struct ghost_queue *queue, struct waiting *job)
 {
     const struct ghost_change *change = &job->job.change;
@@ -272,7 +266,7 @@ static void stand_in_lanes(struct ghost_queue *queue, struct waiting *job)
     stand_in(queue, job, change->parent ? change->parent : change->id);
     if (change->to_parent)
         stand_in(queue, job, change->to_parent);
-    if (change->to_parent && change->to_parent != change->parent && moves_directory(change))
+    if (ghost_moves_directory(change))
         stand_in(queue, job, MOVES);
     if (change->kind == GHOST_RENAME && change->other && change->other_kind == KIND_DIRECTORY)
         stand_in(queue, job, change->other);

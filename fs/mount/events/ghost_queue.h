@@ -58,6 +58,8 @@ void ghost_queue_defer(struct ghost_queue *queue, struct ghost_job *job, uint64_
 bool ghost_queue_tell(struct ghost_job *job);
 /* Frees the job; what waited for it may be taken. */
 void ghost_queue_done(struct ghost_queue *queue, struct ghost_job *job);
+/* Returns whether a job that is not told yet brings a directory to this name from another directory. */
+bool ghost_queue_moves_here(struct ghost_queue *queue, uint64_t directory, const char *name);
 /* Returns whether ghost_queue_take would return a job. */
 bool ghost_queue_ready(struct ghost_queue *queue);
 

@@ -69,8 +69,6 @@ struct ghost_queue {
     struct named *buckets[NAME_BUCKETS];
 };
 
-/* Returns whether a change of this kind creates, deletes or renames. */
-bool ghost_structural(enum ghost_kind kind);
 /* Appends a job for the change to its lanes, regardless of the limit. */
 void ghost_enqueue(struct ghost_queue *queue, const struct ghost_change *change);
 /* Stops later changes from being merged into this job. */

@@ -9,6 +9,7 @@
 #include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/control/control.h"
+#include "fs/mount/events/ghost.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/past_access.h"
@@ -119,6 +120,7 @@ static void look_up_subscribed(struct call *call)
 
 static void look_up_name(fuse_req_t req, uint64_t parent, const char *name)
 {
+    ghosts_yield(atomic_load(&mount_of(req)->ghosts), fuse_req_ctx(req)->pid, parent, name);
     if (strlen(name) > LIMIT_NAME_BYTES) {
         reply_code(req, ERR_NAME_TOO_LONG);
     } else if (!view_lacks(mount_of(req), parent, NEED_NAMES)) {
