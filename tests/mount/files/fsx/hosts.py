@@ -21,6 +21,7 @@ from search import WITHOUT, Flags, brief, search, some_kinds
 
 NAMES = 'fghi'
 LATE_S = 5
+UNSPLIT_BYTES = 255 * 4096  # The kernel may split a longer write, and each part is then committed.
 MARKS = {'mkdir': os.mkdir, 'rmdir': os.rmdir, 'unlink': os.unlink, 'symlink': lambda path: os.symlink('f', path), 'mknod': os.mkfifo,
          'create': lambda path: os.close(os.open(path, O_WRONLY | O_CREAT | O_EXCL))}
 
@@ -137,8 +138,7 @@ class Steps:
 
     def write(self, slot, tag, length, offset):
         descriptor = self._descriptor(slot)
-        require(descriptor.writable() and not (descriptor.flags & O_APPEND and length > 1 << 20))
-        require(not (descriptor.flags & O_SYNC and length > 1 << 20))  # The kernel splits such writes, and each part is committed.
+        require(descriptor.writable() and not (descriptor.flags & (O_APPEND | O_SYNC) and length > UNSPLIT_BYTES))
         self._changes(descriptor.file, False)
         data = calls.pattern(tag, length)
         self._judge(self._real(os.pwrite, self._fd(slot), data, offset), World.write, slot, data, offset)

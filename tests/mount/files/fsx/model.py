@@ -273,11 +273,13 @@ class World:
         self.descriptors[process, slot].dirty = bool(flags & O_TRUNC) and self.may()
 
     def meet_writers(self, process, file, only_reads):
-        """An open for reading waits for the commit of what unrelated processes on its host have written."""
+        """An open for reading waits for the commit of what unrelated processes on its host have written.
+
+        A process that has writes of its own reads those, and need not wait."""
         for other in self.foreign(process, file):
             if self.files[file].creator or process in other.writers or (only_reads and other.edits == (EMPTY,) and not other.is_cut):
                 continue
-            if only_reads and other.has_data() and not other.paged:
+            if only_reads and other.has_data() and not other.paged and not self.own(process, file):
                 self.commit(other)
             else:
                 self.commit_some([other])
