@@ -180,7 +180,10 @@ class World:
         for buffer in self.buffers:
             buffer.outdated |= buffer.file == number and buffer.edits == (EMPTY,) and not file.creator
         for descriptor in self.opened(number):
-            if descriptor.process in writers or file.creator:
+            if descriptor.process in writers and descriptor.replaced and EMPTY not in edits and self.may():
+                # Another process has replaced the file since these writes, and a commit is no new write.
+                descriptor.versions = tuple(edited(version, edits) for version in descriptor.versions)
+            elif descriptor.process in writers or file.creator:
                 scan = descriptor.position, descriptor.shown
                 self.move_on(descriptor)
                 if len(writers) > 1 and EMPTY not in edits:  # Rule 6 also covers a writer over whose bytes another one has written.
@@ -190,6 +193,8 @@ class World:
                 own = self.own(descriptor.process, number)
                 descriptor.used &= descriptor.replaced or not (was_empty or (own and own.edits == (EMPTY,)))
                 descriptor.replaced = True
+                if descriptor.shown:  # The version that a reader keeps has the buffered writes that the reader has seen.
+                    descriptor.versions += (descriptor.shown,)
             if descriptor.process not in writers and not (descriptor.replaced and descriptor.used):
                 descriptor.versions += (file.content,)
 
@@ -238,12 +243,20 @@ class World:
         if buffer.outdated and self.may():
             buffer.edits = ()
         if edit == EMPTY:
+            self.keep_paged(buffer, process)
             buffer.edits, buffer.precedes = (), frozenset()
             self.cut_writes(buffer)
         buffer.edits, buffer.outdated = buffer.edits + (edit,), False
         for descriptor in self.opened(file, process):
             self.move_on(descriptor)
         return buffer
+
+    def keep_paged(self, buffer, process):
+        """Rule 6: a rewrite that the pages have shown to the host is a version, which other processes may keep."""
+        for descriptor in self.opened(buffer.file) if buffer.paged and buffer.has_data() else ():
+            if descriptor.process != process and descriptor.process[0] == process[0] and not descriptor.replaced and self.may():
+                descriptor.versions = (edited(self.files[buffer.file].content, buffer.edits),)
+                descriptor.replaced = descriptor.used = True
 
     def cut_writes(self, buffer):
         """A write that a truncation has removed need not count as committed later (rule 8)."""
@@ -311,6 +324,8 @@ class World:
         for buffer in self.on_host(process, file):
             buffer.edits = (buffer.edits if size else ()) + ((size, None),)
             buffer.outdated = False
+        for descriptor in self.opened(file, process):
+            self.move_on(descriptor)
         if not self.files[file].creator:
             self.change(file, ((size, None),), {process})
 
