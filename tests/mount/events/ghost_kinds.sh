@@ -16,7 +16,8 @@ told() {
     awk '{ print $2, $3, $5 }' "$WORK/new" >"$WORK/reported"
     awk '$3 ~ /^MOVED_TO/ && before ~ /^MOVED_FROM/ && $4 != cookie { exit 1 } { before = $3; cookie = $4 }' \
         "$WORK/new" || fail "$1: halves of renames without a common cookie"
-    diff <(sed '/^ *$/d; s/^ *//' <<<"$2") "$WORK/reported" >"$WORK/said" ||
+    # The shell would not wait for a process substitution, which could then be the last to close a file of the test.
+    sed '/^ *$/d; s/^ *//' <<<"$2" | diff - "$WORK/reported" >"$WORK/said" ||
         fail "$1: not as it should be: $(cat "$WORK/said")"
     pass "$1"
 }
