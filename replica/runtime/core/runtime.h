@@ -420,6 +420,8 @@ void start_reload(struct replica *replica);
 /* checkpoint.c */
 void checkpoint_tick(struct replica *replica, uint64_t now_ms);
 void checkpoint_stop(struct replica *replica); /* Waits for the worker, and abandons an unfinished snapshot. */
+/* Returns whether checkpoint_stop is running the loop. It may do so in the middle of a turn, so no turn may begin. */
+bool checkpoint_is_stopping(const struct replica *replica);
 /* Writes a snapshot at a clean shutdown, after serving has stopped, so that the next start need not replay a long log.
  * A failure is reported, and loses only that snapshot. */
 void checkpoint_last(struct replica *replica);

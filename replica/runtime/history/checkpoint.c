@@ -185,6 +185,11 @@ void checkpoint_stop(struct replica *replica)
     checkpoint->stopping = false; /* a later snapshot, of the next state, must run to its end */
 }
 
+bool checkpoint_is_stopping(const struct replica *replica)
+{
+    return replica->history.checkpoint.stopping;
+}
+
 /* --- the last one --- */
 
 /* Returns whether replaying the log since the last snapshot is slow compared with loading a snapshot. The log record of
