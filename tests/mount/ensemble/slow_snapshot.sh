@@ -20,10 +20,16 @@ hangs_after_write() { write x && grep -q sync "$WORK/calls"; }
 eventually hangs_after_write || fail "the follower writes no snapshot"
 
 kill -STOP "$pid"
+has_left_follower() { write x && status_of "$l" | grep "\"id\":$f,\"role\":\"unreachable"; }
+eventually has_left_follower || fail "the leader does not notice the stopped follower"
 for _ in {1..30}; do write - <"$WORK/value"; done
-for _ in {1..150}; do write x; done # The leader's log no longer reaches back to the follower.
+has_purged() {
+    for _ in {1..40}; do write x; done
+    [[ ! -e $WORK/data-$l/log-0000000000000001 && ! -e $WORK/data-$l/log-0000000000000002 ]]
+}
+eventually has_purged || fail "the leader's log still reaches back to the follower"
 kill -CONT "$pid"
-check "the leader sends a snapshot" eventually grep -q "member $f gets a snapshot" "$WORK/replica-$l.log"
+check "the leader sends a snapshot" eventually grep -q "member $f gets a snapshot" "$WORK"/replica-?.log
 PATIENCE=1 eventually grep -q 'comes from the leader' "$WORK/replica-$f.log" # The follower takes the chunks, or waits.
 kill $tracer
 wait $tracer
