@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "replica/runtime/core/attachment.h"
@@ -119,24 +120,36 @@ static uint64_t own_zxid(const struct replica *replica)
     return replica->serving ? pipeline_applied(replica) : store_durable_zxid(replica->store);
 }
 
-static void mark_votes(const struct replica *replica, struct message_member *members, size_t count)
+static void mark_votes(struct membership *list, struct message_member *members, size_t count)
 {
-    struct membership list;
-    uint64_t zxid;
-    if (!members_now(replica, &list, &zxid))
-        return; /* All founding members vote. */
     for (size_t i = 0; i < count; i++) {
-        const struct listed *listed = membership_find(&list, members[i].id);
+        const struct listed *listed = membership_find(list, members[i].id);
         members[i].without_vote = !listed || listed->vote != MEMBER_VOTES;
     }
 }
 
+/* A replica without a leader also tries the addresses of its command line, which may name former members. Those links
+ * outlast the election by a tick. */
+static bool is_shown(const struct member *member, struct membership *list)
+{
+    return member->leaving_ms == 0 && (member->greeted || membership_find(list, member->id));
+}
+
+static int compare_member_ids(const void *a, const void *b)
+{
+    const struct message_member *first = a, *second = b;
+    return (first->id > second->id) - (first->id < second->id);
+}
+
 static size_t members_of(const struct replica *replica, struct message_member *members)
 {
+    struct membership list;
+    uint64_t zxid;
+    const bool logged = members_now(replica, &list, &zxid);
     size_t count = 0;
     /* Replicas that are not members can be linked too, so there may be more than a status can list. */
     for (size_t i = 0; i < replica->ensemble.member_count && count < LIMIT_MEMBERS - 1; i++)
-        if (replica->ensemble.members[i]->leaving_ms == 0)
+        if (is_shown(replica->ensemble.members[i], &list))
             fill_member(replica, replica->ensemble.members[i], &members[count++]);
     members[count++] = (struct message_member){.id = replica->id,
                                                .role = own_role(replica),
@@ -147,12 +160,9 @@ static size_t members_of(const struct replica *replica, struct message_member *m
                                                .state_version_max = replica->state_version_max,
                                                .tree_room_bytes = replica->leader.tree_room.own_bytes,
                                                .clients_version = attach_clients_version(replica)};
-    for (size_t i = count - 1; i > 0 && members[i].id < members[i - 1].id; i--) {
-        struct message_member other = members[i - 1];
-        members[i - 1] = members[i];
-        members[i] = other;
-    }
-    mark_votes(replica, members, count);
+    qsort(members, count, sizeof *members, compare_member_ids);
+    if (logged) /* All founding members vote. */
+        mark_votes(&list, members, count);
     return count;
 }
 

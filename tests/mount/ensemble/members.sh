@@ -61,5 +61,16 @@ stop_ensemble
 for i in "${members[@]}"; do ENSEMBLE=${FIRST[$i]} start_replica "$i"; done
 check "the ensemble starts again" eventually all_follow
 check "with the same state" eventually same_digests
+
+# --- a replica without a leader tries the addresses of its first day, and does not call them members ---
+
+stop_ensemble
+place
+ENSEMBLE=$(tr , '\n' <<<"${FIRST[6]}" | tail -n 2 | paste -sd,),7=$PLACE start_replica 6
+eventually status_of 6 || fail "replica 6 does not start"
+check "it tries a former member" timeout 60 python3 -c \
+    'import socket, sys; socket.create_server(("127.0.0.1", int(sys.argv[1]))).accept()' "$(cut -d: -f2 <<<"$PLACE")"
+shown=$(status_of 6 | grep -o '{"id":[0-9]*' | tr -dc '0-9\n' | paste -sd' ')
+check "its status has only the members: $shown" test "$shown" == "${members[*]}"
 stop_ensemble
 finish
