@@ -54,8 +54,8 @@ static int check_options(const struct client_options *options, char *text, size_
 
 void client_free(struct client *client)
 {
-    tree_close(&client->tree);
     client_view_close(client);
+    tree_close(&client->tree);
     arena_free(client->arena);
     changes_free(&client->changes);
     inbox_free(&client->reading);

@@ -167,7 +167,15 @@ void client_subscribe_ahead(struct client *client, uint64_t id);
 void client_unsubscribe(struct client *client, const uint64_t *ids, size_t count,
                         bool (*unused)(void *arg, uint64_t id), void *arg);
 
-/* The same of the content of large files. `unused` is called while the tree is locked for writing. */
+/* Returns whether an unsubscribe that is under way may remove the znode, or its names, from the view. A caller that
+ * needs the znode then subscribes to it. Call it under client_lock, or in the client thread. */
+bool client_is_leaving(const struct client *client, uint64_t id);
+/* Takes no further step from this link, and loads the view again on a new one. The new view has all that is leaving,
+ * and no change is missed. Call it from `changes`. */
+void client_reload(struct client *client);
+
+/* The same as client_unsubscribe, of the content of large files. `unused` is called while the tree is locked for
+ * writing. */
 void client_unsubscribe_content(struct client *client, const uint64_t *ids, size_t count,
                                 bool (*unused)(void *arg, uint64_t id), void *arg);
 

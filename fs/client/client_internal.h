@@ -112,6 +112,8 @@ void client_send_ask(struct client *client);
 void client_send(struct client *client, const struct message *message);
 /* Ends a call of the learner, which was begun by locking the mutex: carries out what it asks for, and tells. */
 void client_finish_call(struct client *client);
+/* In the client thread, without the mutex: drops the link, and dials again at once. */
+void client_redial(struct client *client);
 /* In the client thread, for the tree (client_tree.c): what the replica sent can't be used; entries follow; a snapshot
  * comes in chunks; a new tree takes the place of the old one. */
 void client_broken(struct client *client, int code);

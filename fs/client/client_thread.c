@@ -161,6 +161,14 @@ void client_finish_call(struct client *client)
         deliver(client);
 }
 
+void client_redial(struct client *client)
+{
+    pthread_mutex_lock(&client->mutex);
+    drop_link(client, ERR_UNREACHABLE, 0);
+    learner_down(client->learner, clock_boot_ms(), &client->output);
+    client_finish_call(client);
+}
+
 /* --- the key --- */
 
 /* After a refusal: whether the file has another key than the one that was refused, which is then taken. */
@@ -180,10 +188,7 @@ static bool redial_with_new_key(struct client *client)
 {
     if (!take_new_key(client))
         return false;
-    pthread_mutex_lock(&client->mutex);
-    drop_link(client, ERR_UNREACHABLE, 0); /* The dial has the old key. */
-    learner_down(client->learner, clock_boot_ms(), &client->output);
-    client_finish_call(client);
+    client_redial(client); /* The dial has the old key. */
     return true;
 }
 

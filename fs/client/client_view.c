@@ -27,6 +27,7 @@ void client_view_open(struct client *client, const struct client_options *option
     view->open_count = options->open_count;
     view->missed_since = options->missed_since;
     view->is_saved = options->saved != NULL;
+    view->step.leaving = &view->leaving;
     qsort(view->open, view->open_count, sizeof *view->open, number_compare);
 }
 
@@ -45,7 +46,11 @@ void client_view_stop(struct client *client)
     state_free(client->view.loading);
     client->view.loading = NULL;
     client->view.pending.len = 0;
+    client->view.must_reload = false;
     missed_free(&client->view.missed);
+    pthread_rwlock_wrlock(&client->tree.lock);
+    leaving_end(&client->view.leaving, client->tree.state, UINT64_MAX);
+    pthread_rwlock_unlock(&client->tree.lock);
 }
 
 bool client_tell_missed(struct client *client, struct changes *difference,
@@ -219,9 +224,8 @@ static bool is_held(const struct state *state, const struct node *node)
     return (node_has_names(node) && !node_is_partial(node)) || (above != NULL && node_is_partial(above));
 }
 
-/* Unsubscribes. The message cancels earlier requests for these znodes, so a thread that needs one of them must ask
- * again afterwards. The message is therefore sent before any thread reads the tree again, and earlier waits can no
- * longer be joined. */
+/* Unsubscribes. The message cancels earlier requests for these znodes, so earlier waits can no longer be joined. The
+ * request that confirms it (leaving.h) names no znode, and is of a kind that needs no room for a subscription. */
 static void send_unsubscribe(struct client *client, const struct message_unsubscribe *unsubscribe)
 {
     pthread_mutex_lock(&client->mutex);
@@ -229,6 +233,11 @@ static void send_unsubscribe(struct client *client, const struct message_unsubsc
         wait->joinable = false;
     if (client->view.attached)
         client_send(client, &(struct message){.kind = MESSAGE_UNSUBSCRIBE, .unsubscribe = *unsubscribe});
+    if (client->view.leaving.unsent != NULL) {
+        struct subscribe_item confirmation = {.kind = SUBSCRIBE_SUMS, .path = {"", 0}, .number = ++client->view.asked};
+        leaving_sent(&client->view.leaving, confirmation.number);
+        client_view_send(client, &confirmation, 1);
+    }
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -238,12 +247,13 @@ typedef bool leaver(struct client *client, const struct node *node, bool (*unuse
 static bool leave_node(struct client *client, const struct node *node, bool (*unused)(void *arg, uint64_t id),
                        void *arg)
 {
-    const struct client_view *view = &client->view;
+    struct client_view *view = &client->view;
     const uint64_t id = node_own_id(node);
-    if (view->all || !is_held(client->tree.state, node) || keeps_pass(view->keeps, id) || !unused(arg, id))
+    if (view->all || !is_held(client->tree.state, node) || keeps_pass(view->keeps, id) ||
+        !leaving_has_room(&view->leaving, id) || !unused(arg, id))
         return false;
     pthread_rwlock_wrlock(&client->tree.lock);
-    view_leave(client->tree.state, id);
+    leaving_add(&view->leaving, client->tree.state, id);
     pthread_rwlock_unlock(&client->tree.lock);
     return true;
 }
@@ -331,13 +341,35 @@ void client_unsubscribe_content(struct client *client, const uint64_t *ids, size
     unsubscribe_each(client, ids, count, leave_content, unused, arg);
 }
 
+bool client_is_leaving(const struct client *client, uint64_t id)
+{
+    return leaving_covers(&client->view.leaving, client->tree.state, id);
+}
+
+void client_reload(struct client *client)
+{
+    client->view.must_reload = true;
+}
+
 /* --- receiving records --- */
+
+/* An unsubscribe that was sent after a request will undo what the answer has brought, so the request is made again. */
+static void repeat_cancelled(struct client *client, struct subscribe_wait *taken)
+{
+    for (struct subscribe_wait *wait = taken; wait != NULL; wait = wait->next) {
+        if (wait->done == NULL || wait->ask.kind > SUBSCRIBE_NAMES || !client_is_leaving(client, wait->ask.id))
+            continue;
+        client_subscribe(client, wait->ask.kind, wait->ask.id, wait->done, wait->arg);
+        wait->done = NULL;
+    }
+}
 
 void client_view_answered(struct client *client, uint64_t number)
 {
     pthread_mutex_lock(&client->mutex);
     struct subscribe_wait *taken = take_waits(&client->view, number, true);
     pthread_mutex_unlock(&client->mutex);
+    repeat_cancelled(client, taken);
     subscribe_waits_tell(taken, ERR_OK);
 }
 
@@ -455,7 +487,7 @@ void client_view_take(struct client *client, struct bytes records)
         view_append(pending, records);
         records = (struct bytes){pending->at, pending->len};
     }
-    for (size_t len = 1; len > 0 && code == ERR_OK;)
+    for (size_t len = 1; len > 0 && code == ERR_OK && !client->view.must_reload;)
         code = take_step(client, &records, &len);
     if (waits && records.len < pending->len)
         memmove(pending->at, records.at, records.len);
@@ -469,4 +501,6 @@ void client_view_take(struct client *client, struct bytes records)
         view_bytes_free(pending);
     if (code != ERR_OK)
         client_broken(client, code);
+    else if (client->view.must_reload)
+        client_redial(client);
 }

@@ -7,7 +7,7 @@
 #include "fs/client/client.h"
 #include "fs/client/keep.h"
 #include "fs/client/missed.h"
-#include "replica/state/view.h"
+#include "replica/view/leaving.h"
 
 /* A caller that waits for the answer to a subscribe request. */
 struct subscribe_wait {
@@ -36,6 +36,9 @@ struct client_view {
     uint64_t installed;        /* Bytes of records that were installed on this link. */
     struct view_bytes pending; /* The start of a step whose end has not arrived yet. */
     struct view_step step;
+    bool must_reload; /* The next step may remove a znode that is in use, so this link's records must not go on. */
+
+    struct leaving leaving; /* The tree's lock protects it. */
 
     /* The client's mutex protects these fields. */
     struct subscribe_wait *waits; /* Sorted by number. */
@@ -46,8 +49,9 @@ struct client_view {
 };
 
 void client_view_open(struct client *client, const struct client_options *options);
-void client_view_close(struct client *client); /* Call it after the client thread has ended. */
-/* Discards the view that is being loaded, when the link has gone down. Only the client thread calls it. */
+void client_view_close(struct client *client); /* Call it after the client thread has ended, before tree_close. */
+/* Discards the view that is being loaded, and the unconfirmed unsubscribes, when the link has gone down. Only the
+ * client thread calls it. */
 void client_view_stop(struct client *client);
 void client_view_take(struct client *client, struct bytes records);
 /* Sends subscribe requests, with the mutex held. For a replica of an earlier release, each kind is changed to one that

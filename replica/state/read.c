@@ -41,7 +41,7 @@ static void stat_directory(const struct node *node, struct node_stat *stat)
     stat->subtree_nodes = directory->subtree_nodes;
     stat->max_bytes = directory->attr.max_bytes;
     stat->max_nodes = directory->attr.max_nodes;
-    stat->partial = directory->partial;
+    stat->partial = directory->listing != LISTING_WHOLE;
 }
 
 void node_stat(const struct node *name, struct node_stat *stat)

@@ -187,8 +187,9 @@ struct state *view_new(void); /* Returns a view at zxid 0 with only a partial ro
 struct view_step {
     struct data
         *body; /* The caller sets it to the body of the request that view_step_number names, or NULL. Borrowed. */
-    struct changes changes; /* cleared by each view_install */
-    bool answered;          /* `result` is set, and answers the session's request `number`. */
+    struct leaving *leaving; /* The caller sets it if the mount ever unsubscribes (replica/view/leaving.h). Borrowed. */
+    struct changes changes;  /* cleared by each view_install */
+    bool answered;           /* `result` is set, and answers the session's request `number`. */
     uint64_t number;
     struct result result;
     uint64_t *answers; /* the numbers of the VIEW_ANSWER records */
@@ -225,8 +226,6 @@ bool state_is_view(const struct state *state);
 uint64_t state_names_here(const struct state *state);
 uint64_t state_view_bytes(const struct state *state);
 bool node_is_partial(const struct node *node); /* true only for a directory in a view */
-/* Marks a directory as partial. The names that it has are kept as they were last received. */
-void view_leave(struct state *view, uint64_t id);
 /* Replaces the content of a large file by a placeholder. */
 void view_drop_content(struct state *view, uint64_t id);
 

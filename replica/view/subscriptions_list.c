@@ -37,7 +37,8 @@ int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, u
     if (subscriber->job_count >= LIMIT_SUBSCRIPTIONS ||
         (more && subscriber->count >= LIMIT_SUBSCRIPTIONS && !subscription_find(subscriber, id)))
         return ERR_TOO_MANY;
-    subscriber->ahead = kind == SUBSCRIBE_NAMES ? SUBSCRIPTIONS_AHEAD_BYTES : 0;
+    if (id) /* A request for no znode only asks for its answer, and must not end the look-ahead. */
+        subscriber->ahead = kind == SUBSCRIBE_NAMES ? SUBSCRIPTIONS_AHEAD_BYTES : 0;
     const bool keeps = kind == SUBSCRIBE_KEEP;
     struct job job = {.kind = keeps ? SUBSCRIBE_ALL : kind, .id = id, .number = number, .keeps = keeps, .asked = true};
     /* The file may be replaced before the job runs, and the new file must then come with its content too. */

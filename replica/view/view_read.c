@@ -6,6 +6,7 @@
 #include "replica/state/base/wire.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
+#include "replica/view/leaving.h"
 #include "replica/view/view_changes.h"
 #include "replica/view/view_content.h"
 #include "replica/view/view_locks.h"
@@ -15,7 +16,7 @@ struct state *view_new(void)
     struct state *view = state_new();
     view->view = true;
     view->version = STATE_VERSION;
-    node_directory(view->root)->partial = true;
+    node_directory(view->root)->listing = LISTING_PARTIAL;
     return view;
 }
 
@@ -46,14 +47,7 @@ uint64_t state_view_bytes(const struct state *state)
 
 bool node_is_partial(const struct node *node)
 {
-    return node_is_directory(node) && node_directory(node)->partial;
-}
-
-void view_leave(struct state *view, uint64_t id)
-{
-    const struct node *node = tree_node(view, id);
-    if (node != NULL && node_is_directory(node))
-        node_directory(node)->partial = true;
+    return node_is_directory(node) && node_directory(node)->listing != LISTING_WHOLE;
 }
 
 /* --- znodes --- */
@@ -199,7 +193,7 @@ static bool add_node(struct state *view, struct node *node, struct node *parent)
     tree_enter(view, node, NULL);
     lifetime_index(view, node);
     if (node_is_directory(node))
-        node_directory(node)->partial = true;
+        node_directory(node)->listing = LISTING_PARTIAL;
     return true;
 }
 
@@ -214,7 +208,7 @@ static int add_shelf(struct state *view, struct node *fresh)
     tree_know(view, fresh);
     fresh->parent = view->root;
     lifetime_index(view, fresh);
-    node_directory(fresh)->partial = true;
+    node_directory(fresh)->listing = LISTING_PARTIAL;
     return ERR_OK;
 }
 
@@ -324,7 +318,7 @@ static int leave_directory(struct state *view, struct reader *in)
     for (size_t i = 0; i < count; i++)
         kept[i] = get_u64(in);
     qsort(kept, count, sizeof *kept, number_compare);
-    node_directory(directory)->partial = true;
+    node_directory(directory)->listing = LISTING_PARTIAL;
     drop_children(view, directory, kept, count);
     free(kept);
     return ERR_OK;
@@ -399,6 +393,8 @@ static int take_by_id(struct state *view, enum view_record kind, struct reader *
         return ERR_CORRUPT;
     if (kind == VIEW_ANSWER)
         add_number(&step->answers, &step->answer_count, &step->answer_capacity, id);
+    if (kind == VIEW_ANSWER && step->leaving != NULL)
+        leaving_end(step->leaving, view, id);
     if (node == NULL || kind == VIEW_ANSWER)
         return ERR_OK;
     if (kind == VIEW_GONE) {
@@ -407,7 +403,7 @@ static int take_by_id(struct state *view, enum view_record kind, struct reader *
         take_away(view, node);
         add_number(&step->lifted, &step->lifted_count, &step->lifted_capacity, id);
     } else if (kind == VIEW_LISTED && node_is_directory(node)) {
-        node_directory(node)->partial = false;
+        leaving_take_listed(step->leaving, node);
     }
     return ERR_OK;
 }

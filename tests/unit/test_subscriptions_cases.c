@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "proto/base/memory.h"
+#include "replica/view/leaving.h"
 #include "replica/view/subscriptions.h"
 #include "tests/support/state_story.h"
 
@@ -18,6 +19,8 @@ struct rig {
     struct subscriptions *subscriptions;
     struct subscriber *subscriber;
     struct state *view;
+    struct leaving leaving;
+    uint64_t asked;       /* the number of the last request that confirms an unsubscribe */
     uint64_t installed;   /* bytes of records */
     size_t missed_writes; /* among the changes that were sent as missed */
 };
@@ -107,7 +110,7 @@ static void count_missed(struct rig *rig, const struct view_step *step)
 
 static void deliver(struct rig *rig)
 {
-    struct view_step step = {0};
+    struct view_step step = {.leaving = &rig->leaving};
     while (!subscriber_is_idle(rig->subscriber)) {
         size_t len;
         subscriber_work(rig->subscriptions, rig->subscriber, rig->story->state);
@@ -127,6 +130,21 @@ static void subscribe(struct rig *rig, enum subscription_kind kind, const char *
 {
     assert_int_equal(subscriber_ask(rig->subscriber, kind, id_of(rig, path), 0), ERR_OK);
     deliver(rig);
+}
+
+/* The replica gets the message only at end_leaving. */
+static void begin_leaving(struct rig *rig, uint64_t id)
+{
+    leaving_add(&rig->leaving, rig->view, id);
+    leaving_sent(&rig->leaving, ++rig->asked);
+}
+
+static void end_leaving(struct rig *rig, uint64_t id)
+{
+    subscriber_unsubscribe(rig->subscriptions, rig->subscriber, rig->story->state, id);
+    assert_int_equal(subscriber_ask(rig->subscriber, SUBSCRIBE_SUMS, 0, rig->asked), ERR_OK);
+    deliver(rig);
+    assert_false(leaving_covers(&rig->leaving, rig->view, id));
 }
 
 static bool has_content(const struct rig *rig, uint64_t id)
@@ -193,10 +211,62 @@ static void an_unsubscribe_does_not_overtake_the_end_of_a_keep(void **state)
     subscribe(rig, SUBSCRIBE_KEEP, "out/way");
     assert_non_null(state_node(rig->view, file));
     assert_int_equal(subscriber_ask(rig->subscriber, SUBSCRIBE_UNKEEP, id_of(rig, "out/way"), 0), ERR_OK);
-    view_leave(rig->view, directory);
-    subscriber_unsubscribe(rig->subscriptions, rig->subscriber, rig->story->state, directory);
-    deliver(rig);
+    begin_leaving(rig, directory);
+    end_leaving(rig, directory);
     assert_null(state_node(rig->view, file));
+}
+
+/* --- records that cross an unsubscribe --- */
+
+static void a_listing_that_crosses_an_unsubscribe_does_not_count(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t directory = id_of(rig, "out/way/team/a"), file = id_of(rig, "out/way/team/a/file");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team");
+    assert_false(node_is_partial(state_node(rig->view, directory)));
+    begin_leaving(rig, directory);
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team/a");
+    assert_true(node_is_partial(state_node(rig->view, directory)));
+    end_leaving(rig, directory);
+    assert_null(state_node(rig->view, file));
+    assert_true(node_is_partial(state_node(rig->view, directory)));
+}
+
+/* The replica takes the unsubscribe at once, and does the job that was queued earlier only afterwards. */
+static void a_listing_that_follows_an_unsubscribe_counts(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t directory = id_of(rig, "out/way/team/a");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team");
+    assert_int_equal(subscriber_ask(rig->subscriber, SUBSCRIBE_NAMES, directory, 0), ERR_OK);
+    begin_leaving(rig, directory);
+    end_leaving(rig, directory);
+    assert_false(node_is_partial(state_node(rig->view, directory)));
+    assert_non_null(state_node(rig->view, id_of(rig, "out/way/team/a/file")));
+}
+
+static void a_file_that_moves_into_a_leaving_directory_is_leaving(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t directory = id_of(rig, "out/way/team/b"), file = id_of(rig, "out/way/team/a/file");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team");
+    begin_leaving(rig, directory);
+    assert_false(leaving_covers(&rig->leaving, rig->view, file));
+    move(rig, "out/way/team/a/file", "out/way/team/b/file");
+    deliver(rig);
+    assert_true(leaving_covers(&rig->leaving, rig->view, file));
+    end_leaving(rig, directory);
+    assert_null(state_node(rig->view, file));
+}
+
+static void the_end_of_the_link_gives_a_leaving_directory_back(void **state)
+{
+    struct rig *rig = *state;
+    const uint64_t directory = id_of(rig, "out/way/team/a");
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team");
+    begin_leaving(rig, directory);
+    leaving_end(&rig->leaving, rig->view, UINT64_MAX);
+    assert_false(node_is_partial(state_node(rig->view, directory)));
 }
 
 /* --- moves --- */
@@ -228,11 +298,10 @@ static void a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended(void **
     subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/a");
     subscribe(rig, SUBSCRIBE_KEEP, "out/way/team/b");
     /* The mount stops keeping "a" and unsubscribes from "below". The replica learns of that only after the move. */
-    view_leave(rig->view, id);
+    begin_leaving(rig, id);
     move(rig, "out/way/team/a/below", "out/way/team/b/below");
     subscribe(rig, SUBSCRIBE_UNKEEP, "out/way/team/a");
-    subscriber_unsubscribe(rig->subscriptions, rig->subscriber, rig->story->state, id);
-    deliver(rig);
+    end_leaving(rig, id);
     assert_false(node_is_partial(state_node(rig->view, id)));
 }
 
@@ -319,6 +388,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(content_stays_dropped_after_a_keep_above_the_grant_has_ended, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_unsubscribe_does_not_overtake_the_end_of_a_keep, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_listing_that_crosses_an_unsubscribe_does_not_count, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_listing_that_follows_an_unsubscribe_counts, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_file_that_moves_into_a_leaving_directory_is_leaving, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_end_of_the_link_gives_a_leaving_directory_back, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_file_stays_if_its_new_ancestor_arrives_by_the_same_entry, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_directory_is_listed_if_it_comes_from_a_keep_that_has_ended, set_up,
                                         tear_down),

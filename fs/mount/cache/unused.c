@@ -159,21 +159,14 @@ static void look_at(struct mount *mount, uint64_t directory)
     note_id(&unused->ahead, directory);
 }
 
-static void ignore_answer(void *arg, const struct result *result)
-{
-    (void)arg;
-    (void)result;
-}
-
-/* Subscribes to a znode that the kernel knows, and that has moved into a directory that the view does not list. The
- * replica normally does that itself, but it may not have heard yet that this mount has unsubscribed from the
- * directory. */
+/* Keeps a znode that the kernel knows, and that has moved into a directory from which the mount is just unsubscribing.
+ * A new subscription would come too late for the changes in between, so the view is loaded again. A file also moves
+ * when its first name is removed. */
 static void hold_moved(struct mount *mount, const struct change *change)
 {
-    struct node_stat to;
-    if (change->kind == CHANGE_RENAME && change->parent != change->to_parent &&
-        inodes_known(mount->inodes, change->id) && mount_stat(mount, change->to_parent, &to) == ERR_OK && to.partial)
-        client_subscribe(mount->client, SUBSCRIBE_NODE, change->id, ignore_answer, NULL);
+    if ((change->kind == CHANGE_RENAME || change->kind == CHANGE_DELETE) &&
+        client_is_leaving(mount->client, change->id) && inodes_known_with_control(mount->inodes, change->id))
+        client_reload(mount->client);
 }
 
 void unused_changed(struct mount *mount, const struct changes *changes)

@@ -98,6 +98,13 @@ struct directory_attr {
     bool had_children;
 };
 
+/* Which names of a directory a state has. Only a view has anything but LISTING_WHOLE. */
+enum listing_state {
+    LISTING_WHOLE,   /* It has all names. */
+    LISTING_PARTIAL, /* It may lack names. */
+    LISTING_LEAVING, /* It has all names, but may lose them at any step (replica/view/leaving.h). */
+};
+
 struct directory {
     struct more more; /* first: node.more of a directory points here */
     struct directory_attr attr;
@@ -105,7 +112,7 @@ struct directory {
     uint32_t children, subdirs, unborn_children;
     uint64_t subtree_bytes, subtree_nodes;
     uint64_t touched_zxid;
-    bool partial; /* in a view: not all of its names are here */
+    enum listing_state listing;
 };
 
 /* --- node.c: one znode --- */

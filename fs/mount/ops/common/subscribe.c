@@ -5,7 +5,8 @@ bool view_lacks(struct mount *mount, uint64_t id, enum need need)
 {
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_is_view(state) ? state_node(state, id) : NULL;
-    bool lacks = need == NEED_NAMES ? node && node_is_partial(node) : node && need == NEED_SUMS;
+    bool lacks = need == NEED_NAMES ? node && (node_is_partial(node) || client_is_leaving(mount->client, id))
+                                    : node && need == NEED_SUMS;
     if (need == NEED_ROOM)
         lacks = node_is_under_quota(node);
     client_unlock(mount->client);
