@@ -31,6 +31,7 @@ struct mount {
     bool dead;        /* Its process is being killed: nothing that the client still does has an effect. */
     bool reloaded;    /* The programs have yet to look at a tree that replaced the old one. */
     bool lets_go;     /* It is to let go of something when the client is idle. */
+    uint64_t left;    /* The directory that it let go of last, until it uses that directory again, or 0. */
     uint64_t look_us; /* about so long between two asks for a part of the tree */
 
     struct op *ops[MOUNT_OPS]; /* not yet returned */

@@ -120,15 +120,31 @@ static void let_go(struct mount *mount)
         ids[count] = znode_of(any_name(mount, !content && chance(mount->cluster, 800)));
         count += ids[count] != ROOT_ID;
     }
+    if (!content && count > 0 && node_has_names(state_node(mount_tree(mount), ids[0]))) {
+        mount->left = ids[0];
+        if (chance(mount->cluster, 300)) /* This listing may cross the unsubscribe. */
+            hold(mount, SUBSCRIBE_NAMES, ids[0], false);
+    }
     if (!content)
         client_unsubscribe(mount->client, ids, count, is_unused, mount->view);
     else if (mount->content_at_open)
         client_unsubscribe_content(mount->client, ids, count, is_closed, mount->view);
 }
 
+/* A lookup asks for nothing in a directory that the view lists. */
+static void use_again(struct mount *mount)
+{
+    const struct node *directory = mount->left ? state_node(mount_tree(mount), mount->left) : NULL;
+    if (!directory || !node_has_names(directory) || node_is_partial(directory))
+        return;
+    view_relies(mount->view, mount->left);
+    mount->left = 0;
+}
+
 void holds_idle(struct mount *mount)
 {
     told_all(mount->view);
+    use_again(mount);
     if (mount->lets_go)
         let_go(mount);
     mount->lets_go = false;

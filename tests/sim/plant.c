@@ -7,6 +7,7 @@
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/view/leaving.h"
 #include "replica/view/plant_view.h"
 #include "tests/sim/wrap.h"
 
@@ -27,6 +28,7 @@ WRAP(zab_shown);
 WRAP(attach_send_away);
 WRAP(attach_request);
 WRAP(attach_stream);
+WRAP(leaving_take_listed);
 WRAP(view_write_change);
 WRAP(view_write_passage);
 WRAP(view_write_file);
@@ -149,6 +151,11 @@ bool __wrap_attach_stream(struct replica *replica, struct attachment *attachment
 }
 
 /* --- the records of views --- */
+
+void __wrap_leaving_take_listed(const struct leaving *leaving, struct node *directory)
+{
+    __real_leaving_take_listed(PLANTED(CROSSED_LISTING) ? NULL : leaving, directory);
+}
 
 void __wrap_view_write_change(struct view_bytes *to, const struct change *change)
 {

@@ -32,6 +32,7 @@ enum sim_bug {
     SIM_WAITERS_NOT_IN_SNAPSHOT,  /* a snapshot has only the locks that are held */
     SIM_WAITER_HOLDS,             /* a program in the queue counts on its lock already */
     SIM_ATTACHED_BEHIND,          /* a replica that has not caught up takes a mount that has seen more */
+    SIM_CROSSED_LISTING,          /* a view believes a listing that has crossed its unsubscribe */
     SIM_CHANGE_TOLD_TWICE,        /* a view is sent a removal twice */
     SIM_CHANGE_NOT_TOLD,          /* a view is sent the new attributes, but no change for them */
     SIM_SIBLINGS_SHOWN,           /* a directory on the way to a grant is sent with the name of its neighbour */

@@ -107,6 +107,7 @@ static const struct bug bugs[] = {
     {HOLDS(NO_BORDER), .checker = "Secret"},
     {HOLDS(NOTHING_MISSED), .checker = "Told"},
     {SIM(ATTACHED_BEHIND), .checker = "Position", .run.faults = F(CLOG) | F(ISOLATE) | F(LOSSY) | F(MOUNT_CUT)},
+    {SIM(CROSSED_LISTING), .checker = "View"},
     {SIM(CHANGE_TOLD_TWICE), .checker = "Told"},
     {SIM(CHANGE_NOT_TOLD), .checker = "Told"},
     {SIM(SIBLINGS_SHOWN), .checker = "Secret"},

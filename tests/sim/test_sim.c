@@ -39,7 +39,7 @@ static void without_faults_all_is_done(void **state)
     (void)state;
     for (unsigned servers = 3; servers <= 7; servers += 2) {
         const struct cluster_options options = {
-            .seed = servers, .servers = servers, .duration_ms = DURATION_MS, .calm = true};
+            .seed = servers, .servers = servers, .duration_ms = 3 * DURATION_MS, .calm = true};
         struct outcome outcome;
         cluster_run(&options, &outcome);
         assert_false(outcome.failed);

@@ -2,7 +2,8 @@
  * compare it with a state that follows the committed log up to the view's position.
  *
  *   View      each name in the view is as the tree had it at that position, and its key may know it; a directory that
- *             is not partial has all its names; a subscribed znode stays until the mount unsubscribes
+ *             is not partial has all its names; a subscribed znode, and a directory that the mount has found listed,
+ *             stay until the mount unsubscribes
  *   Kept      all that is below a path of `keep` is in the view, whichever directory has that path now
  *   Position  the position never goes back (mount.c)
  *   Told      each change in a subscribed directory is delivered once and in order, also across a reconnect
@@ -29,6 +30,8 @@ void view_check_free(struct view_check *view); /* NULL is allowed */
  * earlier records have arrived. */
 struct view_ask *view_asks(struct view_check *view, enum subscription_kind kind, uint64_t id, bool probe);
 void view_answered(void *arg, const struct result *result);
+/* Records that the mount uses a directory without a request, because the view lists the directory. */
+void view_relies(struct view_check *view, uint64_t id);
 void view_lets_go(struct view_check *view, uint64_t id);
 void view_drops_content(struct view_check *view, uint64_t id);
 /* The client follows a kept path in several round trips. Returns whether the mount should subscribe to the root now,

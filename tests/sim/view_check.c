@@ -99,6 +99,13 @@ void view_answered(void *arg, const struct result *result)
         cost_settle(view);
 }
 
+void view_relies(struct view_check *view, uint64_t id)
+{
+    struct view_ask *ask = view_holds(view, SUBSCRIBE_NAMES, id) ? NULL : view_asks(view, SUBSCRIBE_NAMES, id, false);
+    if (ask)
+        ask->waiting = false;
+}
+
 void view_forget_nodes(struct view_check *view)
 {
     for (struct view_ask *ask = view->asks; ask < view->asks + VIEW_ASKS; ask++)
