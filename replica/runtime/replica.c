@@ -50,8 +50,6 @@ static uint64_t receive(struct replica *replica)
 /* Runs one turn: receives, sends to the followers, syncs once, applies and streams. */
 static void turn(struct replica *replica)
 {
-    if (checkpoint_is_stopping(replica))
-        return;
     session_table_pass_time(&replica->session_table, clock_ms());
     pipeline_allow_time(replica);
     uint64_t due_ms = receive(replica);
@@ -91,7 +89,7 @@ static void on_tick(uv_timer_t *timer)
     struct replica *replica = timer->data;
     uint64_t now_ms = clock_ms();
     turn(replica);
-    if (replica->failure != ERR_OK || checkpoint_is_stopping(replica))
+    if (replica->failure != ERR_OK)
         return;
     if (!install_pauses(replica, now_ms) && pipeline_retry(replica, now_ms)) {
         ensemble_run(replica);

@@ -94,7 +94,7 @@ int uv_loop_close(uv_loop_t *loop)
     return uv_loop_init(loop);
 }
 
-/* The runtime runs the loop itself only to wait for the worker, and for handles to close. */
+/* The runtime runs the loop itself only at its end, to wait for requests and for handles to close. */
 int uv_run(uv_loop_t *loop, uv_run_mode mode)
 {
     struct server *server = server_running();
@@ -103,6 +103,13 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
     if (server->loop.work)
         finish_work(server);
     return 0;
+}
+
+/* The runtime waits at a semaphore only for the worker. */
+void uv_sem_wait(uv_sem_t *semaphore)
+{
+    (void)semaphore;
+    finish_work(server_running());
 }
 
 void uv_stop(uv_loop_t *loop)

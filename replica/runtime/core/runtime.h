@@ -180,6 +180,13 @@ struct disk_room {
     uint64_t losses;  /* the value of store_history_losses that was last reported */
 };
 
+/* Where the slice of a snapshot is that was given to the worker last. */
+enum slice_state {
+    SLICE_NONE,
+    SLICE_WORKING, /* The worker owns the writer and the slice. */
+    SLICE_AWAITED, /* checkpoint_stop has taken the result, but the loop still owns the request. */
+};
+
 /* A snapshot of the state on its way to disk. */
 struct checkpoint {
     struct snapshot_cursor *cursor; /* NULL if no snapshot is in progress */
@@ -187,8 +194,7 @@ struct checkpoint {
     uint8_t *slice;
     size_t slice_len; /* 0 at the end, when the worker commits the snapshot */
     int code;
-    bool working; /* The worker owns the writer and the slice. */
-    bool stopping;
+    enum slice_state slice_state;
     bool none_at_end;
     uint64_t every_entries; /* the number of entries between two snapshots; 0: see snapshot_due.h */
     uint64_t read_bytes;    /* of the snapshot in progress, so far */
@@ -198,6 +204,7 @@ struct checkpoint {
     struct buffer trail;         /* The worker saves this image before the first slice (audit_keep.h). */
     struct retention *retention; /* NULL: only what a restart needs is kept */
     uv_work_t work;
+    uv_sem_t written; /* The worker posts it. It exists unless `slice_state` is SLICE_NONE. */
 };
 
 /* This replica's memory, and what the log has said about the limit of the tree (tree_room.h). */
@@ -420,8 +427,6 @@ void start_reload(struct replica *replica);
 /* checkpoint.c */
 void checkpoint_tick(struct replica *replica, uint64_t now_ms);
 void checkpoint_stop(struct replica *replica); /* Waits for the worker, and abandons an unfinished snapshot. */
-/* Returns whether checkpoint_stop is running the loop. It may do so in the middle of a turn, so no turn may begin. */
-bool checkpoint_is_stopping(const struct replica *replica);
 /* Writes a snapshot at a clean shutdown, after serving has stopped, so that the next start need not replay a long log.
  * A failure is reported, and loses only that snapshot. */
 void checkpoint_last(struct replica *replica);

@@ -87,17 +87,15 @@ static void work(uv_work_t *request)
         checkpoint->code = snapshot_writer_commit(checkpoint->writer);
     else
         checkpoint->code = snapshot_writer_add(checkpoint->writer, checkpoint->slice, checkpoint->slice_len);
+    uv_sem_post(&checkpoint->written);
 }
 
-static void worked(uv_work_t *request, int status)
+static void take_result(struct replica *replica, bool stopping)
 {
-    struct checkpoint *checkpoint = request->data;
-    struct replica *replica = (struct replica *)((char *)checkpoint - offsetof(struct replica, history.checkpoint));
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
     bool committed = checkpoint->slice_len == 0;
-    assert(status == 0); /* it is never cancelled */
-    checkpoint->working = false;
     audit_keep_end_save(replica);
-    bool stopped = replica->history.checkpoint.stopping && !committed;
+    bool stopped = stopping && !committed;
     if ((checkpoint->code != ERR_OK || stopped) && !committed)
         snapshot_writer_abort(checkpoint->writer);
     if (checkpoint->code != ERR_OK)
@@ -110,14 +108,28 @@ static void worked(uv_work_t *request, int status)
         next_slice(replica);
 }
 
+static void worked(uv_work_t *request, int status)
+{
+    struct checkpoint *checkpoint = request->data;
+    const bool is_awaited = checkpoint->slice_state == SLICE_AWAITED;
+    assert(status == 0); /* it is never cancelled */
+    uv_sem_destroy(&checkpoint->written);
+    checkpoint->slice_state = SLICE_NONE;
+    if (!is_awaited)
+        take_result(CONTAINER_OF(checkpoint, struct replica, history.checkpoint), false);
+}
+
 static void next_slice(struct replica *replica)
 {
     struct checkpoint *checkpoint = &replica->history.checkpoint;
     checkpoint->slice_len = snapshot_read(checkpoint->cursor, checkpoint->slice, SLICE_BYTES);
     checkpoint->read_bytes += checkpoint->slice_len;
     checkpoint->work.data = checkpoint;
-    checkpoint->working = uv_queue_work(&replica->loop, &checkpoint->work, work, worked) == 0;
-    assert(checkpoint->working);
+    assert(checkpoint->slice_state == SLICE_NONE);
+    checkpoint->slice_state = SLICE_WORKING;
+    int failed = uv_sem_init(&checkpoint->written, 0);
+    failed |= uv_queue_work(&replica->loop, &checkpoint->work, work, worked);
+    assert(!failed);
 }
 
 static bool is_due(const struct replica *replica)
@@ -145,7 +157,8 @@ static bool makes_room(const struct replica *replica)
 static bool wanted(const struct replica *replica, uint64_t now_ms)
 {
     const struct checkpoint *checkpoint = &replica->history.checkpoint;
-    return !checkpoint->cursor && has_news(replica) && !replica->ensemble.install.writer &&
+    return !checkpoint->cursor && checkpoint->slice_state == SLICE_NONE && has_news(replica) &&
+           !replica->ensemble.install.writer &&
            (now_ms >= checkpoint->not_before_ms || store_room_bytes(replica->store) >= checkpoint->awaited_bytes) &&
            (makes_room(replica) || is_due(replica));
 }
@@ -176,18 +189,16 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     next_slice(replica);
 }
 
+/* The caller may be in the middle of a turn, so the loop must not run. Its callbacks would see a half-changed replica,
+ * and a request to stop would be lost. */
 void checkpoint_stop(struct replica *replica)
 {
     struct checkpoint *checkpoint = &replica->history.checkpoint;
-    checkpoint->stopping = true;
-    while (checkpoint->working)
-        uv_run(&replica->loop, UV_RUN_ONCE);
-    checkpoint->stopping = false; /* a later snapshot, of the next state, must run to its end */
-}
-
-bool checkpoint_is_stopping(const struct replica *replica)
-{
-    return replica->history.checkpoint.stopping;
+    if (checkpoint->slice_state != SLICE_WORKING)
+        return;
+    checkpoint->slice_state = SLICE_AWAITED;
+    uv_sem_wait(&checkpoint->written);
+    take_result(replica, true);
 }
 
 /* --- the last one --- */

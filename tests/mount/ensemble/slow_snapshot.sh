@@ -1,5 +1,6 @@
 #!/bin/bash
-# A follower gets the leader's snapshot while its disk is still busy with a snapshot of its own.
+# A follower gets the leader's snapshot while its disk is still busy with a snapshot of its own. The follower waits for
+# its disk, and handles nothing else meanwhile. A signal to stop takes effect after the wait.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -11,29 +12,50 @@ write() { SERVERS=127.0.0.1:${CLIENT_PORTS[$l]} ctl set /big "$1"; }
 head -c 1000000 /dev/urandom >"$WORK/value"
 ctl create /big x >/dev/null
 
-# The sync of the follower's snapshot hangs until strace ends.
-strace -f -o "$WORK/calls" -P "$WORK/data-$f/snapshot.tmp" -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=60s \
-    -p "$pid" 2>"$WORK/strace" &
-tracer=$!
-started "$WORK/strace" $tracer attached strace
 hangs_after_write() { write x && grep -q sync "$WORK/calls"; }
-eventually hangs_after_write || fail "the follower writes no snapshot"
-
-kill -STOP "$pid"
 has_left_follower() { write x && status_of "$l" | grep "\"id\":$f,\"role\":\"unreachable"; }
-eventually has_left_follower || fail "the leader does not notice the stopped follower"
-for _ in {1..30}; do write - <"$WORK/value"; done
-has_purged() {
+has_purged() { # SEGMENT
     for _ in {1..40}; do write x; done
-    [[ ! -e $WORK/data-$l/log-0000000000000001 && ! -e $WORK/data-$l/log-0000000000000002 ]]
+    [[ ! -e $1 ]]
 }
-eventually has_purged || fail "the leader's log still reaches back to the follower"
-kill -CONT "$pid"
-check "the leader sends a snapshot" eventually grep -q "member $f gets a snapshot" "$WORK"/replica-?.log
-PATIENCE=1 eventually grep -q 'comes from the leader' "$WORK/replica-$f.log" # The follower takes the chunks, or waits.
-kill $tracer
-wait $tracer
+snapshots_sent() { grep -c "member $f gets a snapshot" "$WORK/replica-$l.log"; }
+has_sent_more() { (($(snapshots_sent) > $1)); }
+
+# The sync of the follower's snapshot hangs until free_disk.
+meet_snapshots() {
+    local segments sent
+    : >"$WORK/strace"
+    strace -f -o "$WORK/calls" -P "$WORK/data-$f/snapshot.tmp" -e trace=fsync,fdatasync -e signal=none \
+        -e inject=fsync,fdatasync:delay_enter=120s -p "$pid" 2>"$WORK/strace" &
+    tracer=$!
+    started "$WORK/strace" $tracer attached strace
+    eventually hangs_after_write || fail "the follower writes no snapshot"
+    kill -STOP "$pid"
+    eventually has_left_follower || fail "the leader does not notice the stopped follower"
+    segments=("$WORK/data-$l"/log-*) sent=$(snapshots_sent)
+    for _ in {1..36}; do write - <"$WORK/value"; done
+    eventually has_purged "${segments[-1]}" || fail "the leader's log still reaches back to the follower"
+    kill -CONT "$pid"
+    check "the leader sends a snapshot" eventually has_sent_more "$sent"
+    check "the follower waits for its disk" eventually waits_in "$pid" futex
+}
+
+free_disk() {
+    kill $tracer
+    wait $tracer
+}
+
+meet_snapshots
+free_disk
 check "the follower catches up" eventually eval 'all_follow && same_digests'
 check "  at the first attempt" not grep 'cannot be stored' "$WORK/replica-$f.log"
+
+meet_snapshots
+kill "$pid"
+free_disk
+eventually grep -q "replica $f: stopped" "$WORK/replica-$f.log" || fail "the follower has lost the signal"
+ended "$pid" "the follower"
+start_replica "$f"
+check "the follower stops, and catches up after its next start" eventually eval 'all_follow && same_digests'
 stop_ensemble
 finish
