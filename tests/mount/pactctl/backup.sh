@@ -9,13 +9,13 @@ ctl keygen "$KEYS" >/dev/null
 start_ensemble 3
 ctl create /busy 0 >/dev/null
 
-(for ((i = 1;; i++)); do ctl set /busy "$i" || exit; done) >/dev/null 2>&1 &
+(for ((i = 1;; i++)); do [[ ! -e $WORK/stop ]] && ctl set /busy "$i" || exit; done) >/dev/null 2>&1 &
 writer=$!
 check "a backup is taken while others write" ctl backup "$backup"
 check "and checked" ctl backup --check "$backup"
 fact() { ctl --json backup --check "$1" | sed -nE "s/.*\"$2\":\"?([0-9a-f]*).*/\1/p"; }
-kill "$writer"
-wait "$writer" 2>/dev/null
+touch "$WORK/stop" # A signal would leave the writer's last pactctl running.
+wait "$writer"
 ctl create /done yes >/dev/null
 check "what was written before it is in it" ctl backup "$backup"
 check "with the cluster's id" test "$(fact "$backup" cluster)" = "$(ctl --json status | sed -E 's/.*"cluster":"([^"]*).*/\1/')"
