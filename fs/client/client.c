@@ -164,13 +164,6 @@ struct state *client_close_but_tree(struct client *client)
     return state;
 }
 
-bool client_refused_for_good(const struct client *client)
-{
-    bool lasting = client->refusal == ERR_BAD_KEY || client->refusal == ERR_OTHER_CLUSTER ||
-                   client->refusal == ERR_BAD_FORMAT || client->refusal == ERR_ACCESS;
-    return lasting && client->refusals >= client->servers.count;
-}
-
 /* Returns the refusal that makes waiting useless, or ERR_OK. */
 static int final_refusal(const struct client *client)
 {

@@ -214,11 +214,6 @@ void client_identity(struct client *client, struct client_identity *identity);
  * thread without a lock, within about a second; status is borrowed, NULL: no replica answers. Must not wait. */
 typedef void (*client_told)(void *arg, const struct message_status *status);
 void client_ask(struct client *client, client_told told, void *arg);
-enum { NO_QUORUM_BYTES = 256 };
-/* Writes why nothing can be changed, for a status without a leader. */
-void no_quorum_text(const struct message_status *status, char *to, size_t cap);
-/* The table of its members. */
-void status_print_members(FILE *to, const struct message_status *status);
 
 /* One STATUS exchange with the server at `address`, without a session. The answer is encoded into `reply` (decode it
  * with decode_message). */

@@ -129,8 +129,18 @@ int client_refusal(const struct client *client);
 /* With the mutex held: wakes the client thread if there is something for it to do. */
 void client_wake(struct client *client);
 
+/* --- client_dial.c --- */
+
+/* With the mutex held: notes why a link or an attachment was refused. */
+void client_note_refusal(struct client *client, int code);
 /* With the mutex held: every server in turn has said no, and will say it again. */
 bool client_refused_for_good(const struct client *client);
+
+/* The next two run in the client thread, without the mutex. */
+/* Runs one turn of the link, and dials if there is none. Returns the latest time for the next call (clock_boot_ms). */
+uint64_t client_run_link(struct client *client);
+/* Closes the link and goes on to the next server. The present server is not dialed again for `delay_ms`. */
+void client_hang_up(struct client *client, uint64_t delay_ms);
 
 /* --- client_members.c. All but the first function run in the client thread --- */
 

@@ -2,8 +2,6 @@
  * brought, what is due, sleep. */
 #include <assert.h>
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
 #include <time.h>
@@ -16,17 +14,6 @@
 
 /* --- carrying out what the learner asks for --- */
 
-static void note_refusal(struct client *client, int code)
-{
-    client->refusal = code;
-    client->refusals++;
-    pthread_cond_broadcast(&client->moved);
-    if (code == client->told || !client_refused_for_good(client))
-        return;
-    client->told = code;
-    learner_output_add(&client->deliveries, LEARNER_DROP_LINK)->drop.code = code;
-}
-
 static void drop_link(struct client *client, int code, uint32_t delay_ms)
 {
     client->dropped = true;
@@ -34,7 +21,7 @@ static void drop_link(struct client *client, int code, uint32_t delay_ms)
     client->dropped_link = client->link++;
     client_members_refused(client, code);
     if (code != ERR_SESSION_EXPIRED)
-        note_refusal(client, code);
+        client_note_refusal(client, code);
 }
 
 /* What can't be sent is lost with the link: the learner sends it again on the next. `more`: another one follows. */
@@ -305,7 +292,7 @@ static void on_client_down(struct client *client, int code)
         return;
     pthread_mutex_lock(&client->mutex);
     if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)
-        note_refusal(client, code);
+        client_note_refusal(client, code);
     learner_down(client->learner, clock_boot_ms(), &client->output);
     client_finish_call(client);
 }
@@ -340,164 +327,6 @@ static void take_inbox(struct client *client)
         else
             on_client_message(client, message);
     }
-}
-
-/* --- dialing --- */
-
-static void dial_up(void *arg)
-{
-    struct client *client = arg;
-    struct inbox_item item = {.kind = INBOX_UP, .link = ++client->link};
-    inbox_add(&client->inbox, &item, NULL);
-}
-
-static void dial_down(void *arg, int code)
-{
-    struct client *client = arg;
-    struct inbox_item item = {.kind = INBOX_DOWN, .code = code, .link = client->link++};
-    inbox_add(&client->inbox, &item, NULL);
-}
-
-static void dial_message(void *arg, const void *message, size_t len)
-{
-    struct client *client = arg;
-    struct inbox_item item = {.kind = INBOX_MESSAGE, .link = client->link, .len = len};
-    inbox_add(&client->inbox, &item, message);
-}
-
-/* Closing and opening sockets takes time: both without the mutex. */
-static void hang_up(struct client *client, uint64_t delay_ms)
-{
-    pthread_mutex_lock(&client->mutex);
-    struct dial *dial = client->dial;
-    client->dial = NULL;
-    client->dropped = false;
-    pthread_mutex_unlock(&client->mutex);
-    dial_close(dial);
-    client->up = false;
-    uint64_t now_ms = clock_boot_ms();
-    servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
-    pthread_mutex_lock(&client->mutex); /* Other threads read the number of servers. */
-    servers_next(&client->servers, now_ms);
-    pthread_mutex_unlock(&client->mutex);
-}
-
-static void dial_server(struct client *client, uint64_t now_ms)
-{
-    char text[256];
-    struct dial *dial;
-    struct server_entry *server = servers_current(&client->servers);
-    const struct link_events events = {.arg = client, .up = dial_up, .down = dial_down, .message = dial_message};
-    int code = dial_open(server->address, &client->keys, &events, &dial, text, sizeof text);
-    client->dialed_ms = now_ms;
-    pthread_mutex_lock(&client->mutex);
-    if (code == ERR_OK) {
-        client->dial = dial;
-        memcpy(client->address, server->address, sizeof client->address);
-    } else {
-        note_refusal(client, code);
-    }
-    pthread_mutex_unlock(&client->mutex);
-    if (code != ERR_OK)
-        hang_up(client, LEARNER_REFUSED_MS);
-}
-
-/* A replica that hangs, or whose host is gone, sends nothing; one that lives pings. Of the time between two looks only
- * so much counts: that in which this process did not run is not the replica's silence. */
-static bool is_silent(struct client *client, uint64_t now_ms)
-{
-    const uint64_t received = link_received(dial_link(client->dial)), passed_ms = now_ms - client->watched_ms;
-    if (!client->up || received != client->received)
-        client->silent_ms = 0;
-    else
-        client->silent_ms += passed_ms < 2 * CLIENT_WATCH_MS ? passed_ms : 2 * CLIENT_WATCH_MS;
-    client->received = received;
-    return client->silent_ms >= CLIENT_SILENCE_MS;
-}
-
-/* Returns how long a link may take to come up. That needs three round trips, so a far server looks like one that hangs.
- * Every second pass over the servers therefore waits long, unless a server refuses the connection. */
-static uint64_t patience_ms(const struct client *client)
-{
-    if (dial_was_refused(client->dial))
-        return CLIENT_PATIENCE_MS;
-    if (client->missed_dials / client->servers.count % 2 == 1)
-        return LINK_HANDSHAKE_MS;
-    const uint64_t usual_ms = client->trip_ms != UINT64_MAX ? CLIENT_DIAL_TRIPS * client->trip_ms : 0;
-    return number_min(number_max(usual_ms, CLIENT_PATIENCE_MS), LINK_HANDSHAKE_MS);
-}
-
-static void note_link_up(struct client *client, uint64_t now_ms)
-{
-    client->dialed_ms = now_ms;
-    client->missed_dials = 0;
-    if (!client->up)
-        survey_link_up(&client->members.survey, now_ms);
-    client->trip_ms = number_min(client->up ? client->trip_ms : UINT64_MAX, link_trip_ms(dial_link(client->dial)));
-}
-
-/* With the mutex held, after the link has run. True: there are other servers, and this one is to be left for them. */
-static bool is_to_be_left(struct client *client, uint64_t now_ms)
-{
-    const bool several = client->servers.count > 1, up = link_state(dial_link(client->dial)) == LINK_UP;
-    bool leave = client->up && !up;
-    if (up) {
-        note_link_up(client, now_ms);
-    } else if (now_ms - client->dialed_ms >= patience_ms(client) && !client_members_vouch(client)) {
-        client->missed_dials++;
-        leave = true;
-    }
-    if (several && up && is_silent(client, now_ms)) {
-        dial_down(client, ERR_UNREACHABLE);
-        leave = true;
-    }
-    client->up = up;
-    client->watched_ms = now_ms;
-    return several && leave;
-}
-
-/* Leaves a server that has no leader for a member that has one, or a far server for a near one. */
-static void seek_better(struct client *client, uint64_t now_ms)
-{
-    char address[SERVER_ADDRESS_BYTES];
-    const char *better = client_members_better(client, now_ms);
-    if (better == NULL)
-        return;
-    snprintf(address, sizeof address, "%s", better); /* Hanging up can change the list of servers. */
-    pthread_mutex_lock(&client->mutex);
-    if (client->up)
-        dial_down(client, ERR_UNREACHABLE);
-    pthread_mutex_unlock(&client->mutex);
-    hang_up(client, CLIENT_AVOID_MS);
-    pthread_mutex_lock(&client->mutex);
-    servers_visit(&client->servers, address);
-    pthread_mutex_unlock(&client->mutex);
-    servers_current(&client->servers)->not_before_ms = now_ms;
-}
-
-/* One turn of the link. Returns when it wants the next. */
-static uint64_t run_link(struct client *client)
-{
-    const uint64_t now_ms = clock_boot_ms();
-    seek_better(client, now_ms);
-    uint64_t due_ms = servers_current(&client->servers)->not_before_ms;
-    pthread_mutex_lock(&client->mutex);
-    learner_look(client->learner, now_ms);
-    pthread_mutex_unlock(&client->mutex);
-    if (client->dial == NULL && due_ms <= now_ms)
-        dial_server(client, now_ms);
-    if (client->dial == NULL)
-        return servers_current(&client->servers)->not_before_ms;
-    pthread_mutex_lock(&client->mutex);
-    due_ms = dial_run(client->dial, now_ms);
-    const bool leave = is_to_be_left(client, now_ms);
-    pthread_mutex_unlock(&client->mutex);
-    if (leave) {
-        hang_up(client, CLIENT_AVOID_MS);
-        return now_ms;
-    }
-    const uint64_t watch_ms = client->up && client->servers.count > 1 ? now_ms + CLIENT_WATCH_MS : UINT64_MAX;
-    return due_ms < watch_ms ? due_ms : watch_ms;
 }
 
 /* --- the loop --- */
@@ -569,14 +398,14 @@ static void begin_turn(struct client *client)
     uint32_t delay_ms = client->drop_ms;
     pthread_mutex_unlock(&client->mutex);
     if (dropped)
-        hang_up(client, delay_ms);
+        client_hang_up(client, delay_ms);
 }
 
 /* What has arrived is taken in before anything is judged to be late: see learner.h. */
 bool client_turn(struct client *client, uint32_t *wait_ms)
 {
     begin_turn(client);
-    uint64_t due_ms = run_link(client);
+    uint64_t due_ms = client_run_link(client);
     take_inbox(client);
     due_ms = number_min(due_ms, ask_members(client));
     if (!tick(client)) {

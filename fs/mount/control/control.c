@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/client/text/status_text.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/token.h"
 #include "fs/mount/cache/inode.h"

@@ -1,5 +1,6 @@
 #include "fs/mount/session/outage.h"
 
+#include "fs/client/text/status_text.h"
 #include "fs/mount/base/log.h"
 #include "replica/os/clock.h"
 

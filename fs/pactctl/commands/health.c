@@ -1,6 +1,7 @@
 /* health: reports by its exit status whether the ensemble has a working leader, for monitors and scripts. */
 #include <stdio.h>
 
+#include "fs/client/text/status_text.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/codec.h"
 

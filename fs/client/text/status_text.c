@@ -1,8 +1,6 @@
-/* What STATUS says, as text for people. */
-#include <inttypes.h>
-#include <stdio.h>
+#include "fs/client/text/status_text.h"
 
-#include "fs/client/client.h"
+#include <inttypes.h>
 
 void no_quorum_text(const struct message_status *status, char *to, size_t cap)
 {

@@ -1,0 +1,185 @@
+/* Dials a server, runs the link, and leaves a server that is silent, slow to come up, or worse than another. What the
+ * link brings goes into the inbox. */
+#include <stdio.h>
+#include <string.h>
+
+#include "fs/client/client_internal.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
+
+/* --- refusals --- */
+
+bool client_refused_for_good(const struct client *client)
+{
+    bool lasting = client->refusal == ERR_BAD_KEY || client->refusal == ERR_OTHER_CLUSTER ||
+                   client->refusal == ERR_BAD_FORMAT || client->refusal == ERR_ACCESS;
+    return lasting && client->refusals >= client->servers.count;
+}
+
+void client_note_refusal(struct client *client, int code)
+{
+    client->refusal = code;
+    client->refusals++;
+    pthread_cond_broadcast(&client->moved);
+    if (code == client->told || !client_refused_for_good(client))
+        return;
+    client->told = code;
+    learner_output_add(&client->deliveries, LEARNER_DROP_LINK)->drop.code = code;
+}
+
+/* --- the link --- */
+
+static void dial_up(void *arg)
+{
+    struct client *client = arg;
+    struct inbox_item item = {.kind = INBOX_UP, .link = ++client->link};
+    inbox_add(&client->inbox, &item, NULL);
+}
+
+static void dial_down(void *arg, int code)
+{
+    struct client *client = arg;
+    struct inbox_item item = {.kind = INBOX_DOWN, .code = code, .link = client->link++};
+    inbox_add(&client->inbox, &item, NULL);
+}
+
+static void dial_message(void *arg, const void *message, size_t len)
+{
+    struct client *client = arg;
+    struct inbox_item item = {.kind = INBOX_MESSAGE, .link = client->link, .len = len};
+    inbox_add(&client->inbox, &item, message);
+}
+
+/* Closing and opening sockets takes time: both without the mutex. */
+void client_hang_up(struct client *client, uint64_t delay_ms)
+{
+    pthread_mutex_lock(&client->mutex);
+    struct dial *dial = client->dial;
+    client->dial = NULL;
+    client->dropped = false;
+    pthread_mutex_unlock(&client->mutex);
+    dial_close(dial);
+    client->up = false;
+    uint64_t now_ms = clock_boot_ms();
+    servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
+    pthread_mutex_lock(&client->mutex); /* Other threads read the number of servers. */
+    servers_next(&client->servers, now_ms);
+    pthread_mutex_unlock(&client->mutex);
+}
+
+static void dial_server(struct client *client, uint64_t now_ms)
+{
+    char text[256];
+    struct dial *dial;
+    struct server_entry *server = servers_current(&client->servers);
+    const struct link_events events = {.arg = client, .up = dial_up, .down = dial_down, .message = dial_message};
+    int code = dial_open(server->address, &client->keys, &events, &dial, text, sizeof text);
+    client->dialed_ms = now_ms;
+    pthread_mutex_lock(&client->mutex);
+    if (code == ERR_OK) {
+        client->dial = dial;
+        memcpy(client->address, server->address, sizeof client->address);
+    } else {
+        client_note_refusal(client, code);
+    }
+    pthread_mutex_unlock(&client->mutex);
+    if (code != ERR_OK)
+        client_hang_up(client, LEARNER_REFUSED_MS);
+}
+
+/* A replica that hangs, or whose host is gone, sends nothing; one that lives pings. Of the time between two looks only
+ * so much counts: that in which this process did not run is not the replica's silence. */
+static bool is_silent(struct client *client, uint64_t now_ms)
+{
+    const uint64_t received = link_received(dial_link(client->dial)), passed_ms = now_ms - client->watched_ms;
+    if (!client->up || received != client->received)
+        client->silent_ms = 0;
+    else
+        client->silent_ms += passed_ms < 2 * CLIENT_WATCH_MS ? passed_ms : 2 * CLIENT_WATCH_MS;
+    client->received = received;
+    return client->silent_ms >= CLIENT_SILENCE_MS;
+}
+
+/* Returns how long a link may take to come up. That needs three round trips, so a far server looks like one that hangs.
+ * Every second pass over the servers therefore waits long, unless a server refuses the connection. */
+static uint64_t patience_ms(const struct client *client)
+{
+    if (dial_was_refused(client->dial))
+        return CLIENT_PATIENCE_MS;
+    if (client->missed_dials / client->servers.count % 2 == 1)
+        return LINK_HANDSHAKE_MS;
+    const uint64_t usual_ms = client->trip_ms != UINT64_MAX ? CLIENT_DIAL_TRIPS * client->trip_ms : 0;
+    return number_min(number_max(usual_ms, CLIENT_PATIENCE_MS), LINK_HANDSHAKE_MS);
+}
+
+static void note_link_up(struct client *client, uint64_t now_ms)
+{
+    client->dialed_ms = now_ms;
+    client->missed_dials = 0;
+    if (!client->up)
+        survey_link_up(&client->members.survey, now_ms);
+    client->trip_ms = number_min(client->up ? client->trip_ms : UINT64_MAX, link_trip_ms(dial_link(client->dial)));
+}
+
+/* With the mutex held, after the link has run. True: there are other servers, and this one is to be left for them. */
+static bool is_to_be_left(struct client *client, uint64_t now_ms)
+{
+    const bool several = client->servers.count > 1, up = link_state(dial_link(client->dial)) == LINK_UP;
+    bool leave = client->up && !up;
+    if (up) {
+        note_link_up(client, now_ms);
+    } else if (now_ms - client->dialed_ms >= patience_ms(client) && !client_members_vouch(client)) {
+        client->missed_dials++;
+        leave = true;
+    }
+    if (several && up && is_silent(client, now_ms)) {
+        dial_down(client, ERR_UNREACHABLE);
+        leave = true;
+    }
+    client->up = up;
+    client->watched_ms = now_ms;
+    return several && leave;
+}
+
+/* Leaves a server that has no leader for a member that has one, or a far server for a near one. */
+static void seek_better(struct client *client, uint64_t now_ms)
+{
+    char address[SERVER_ADDRESS_BYTES];
+    const char *better = client_members_better(client, now_ms);
+    if (better == NULL)
+        return;
+    snprintf(address, sizeof address, "%s", better); /* Hanging up can change the list of servers. */
+    pthread_mutex_lock(&client->mutex);
+    if (client->up)
+        dial_down(client, ERR_UNREACHABLE);
+    pthread_mutex_unlock(&client->mutex);
+    client_hang_up(client, CLIENT_AVOID_MS);
+    pthread_mutex_lock(&client->mutex);
+    servers_visit(&client->servers, address);
+    pthread_mutex_unlock(&client->mutex);
+    servers_current(&client->servers)->not_before_ms = now_ms;
+}
+
+uint64_t client_run_link(struct client *client)
+{
+    const uint64_t now_ms = clock_boot_ms();
+    seek_better(client, now_ms);
+    uint64_t due_ms = servers_current(&client->servers)->not_before_ms;
+    pthread_mutex_lock(&client->mutex);
+    learner_look(client->learner, now_ms);
+    pthread_mutex_unlock(&client->mutex);
+    if (client->dial == NULL && due_ms <= now_ms)
+        dial_server(client, now_ms);
+    if (client->dial == NULL)
+        return servers_current(&client->servers)->not_before_ms;
+    pthread_mutex_lock(&client->mutex);
+    due_ms = dial_run(client->dial, now_ms);
+    const bool leave = is_to_be_left(client, now_ms);
+    pthread_mutex_unlock(&client->mutex);
+    if (leave) {
+        client_hang_up(client, CLIENT_AVOID_MS);
+        return now_ms;
+    }
+    const uint64_t watch_ms = client->up && client->servers.count > 1 ? now_ms + CLIENT_WATCH_MS : UINT64_MAX;
+    return due_ms < watch_ms ? due_ms : watch_ms;
+}

@@ -1,0 +1,16 @@
+/* status_text.h - what STATUS says, as text for people. */
+#ifndef PACT_STATUS_TEXT_H
+#define PACT_STATUS_TEXT_H
+
+#include <stdio.h>
+
+#include "proto/message.h"
+
+enum { NO_QUORUM_BYTES = 256 };
+
+/* Writes why nothing can be changed, for a status without a leader. `cap` is the size of `to` in bytes. */
+void no_quorum_text(const struct message_status *status, char *to, size_t cap);
+/* Prints the table of the status's members. */
+void status_print_members(FILE *to, const struct message_status *status);
+
+#endif
