@@ -357,6 +357,23 @@ static void a_queued_append_moves_with_its_descriptor(void **unused)
     assert_text(other->tree.data, "........2");
 }
 
+static void a_reader_stays_behind_a_version_that_moves_away_and_back(void **unused)
+{
+    (void)unused;
+    struct file *other = &world.files[1];
+    struct descriptor *writer = open_fd(PARENT, WRITE | UNCONFIRMED);
+    struct written_file *first = writer->file;
+    world_empty(writer, PARENT);
+    world_put(writer, PARENT, 0, "new");
+    const struct descriptor *reader = open_fd(PARENT, READ);
+    written_changed(machine, &other->written, other->tree);
+    written_move(machine, writer, &other->written);
+    written_move(machine, writer, first);
+    world_take_outputs();
+    assert_non_null(reader->behind_prev);
+    assert_int_not_equal(reader->generation, first->versions->generation);
+}
+
 static void a_file_is_freed_before_its_commit_is_taken(void **unused)
 {
     (void)unused;
@@ -397,6 +414,7 @@ int main(void)
         CASE(attributes_do_not_follow_lost_writes),
         CASE(a_new_worker_reports_what_the_last_one_had_buffered_or_lost),
         CASE(a_queued_append_moves_with_its_descriptor),
+        CASE(a_reader_stays_behind_a_version_that_moves_away_and_back),
         CASE(a_file_is_freed_before_its_commit_is_taken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -188,8 +188,10 @@ void written_move(struct written *written, struct descriptor *descriptor, struct
     {
         if (!pending_is_alone(version, descriptor))
             continue;
-        if (pending_is_whole(version))
+        if (pending_is_whole(version)) {
             generation_end(written, from, version->generation, version->stage.view, version->mtime_ns);
+            version->generation = ++written->counter; /* The version may come back, and its readers stay behind. */
+        }
         version->rewrites = to->committed.rewrites;
         pending_place(version, to);
     }
