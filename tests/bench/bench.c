@@ -3,7 +3,9 @@
 #include <fcntl.h>
 #include <math.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,8 +87,20 @@ _Noreturn void bench_fail(const char *format, ...)
     exit(1);
 }
 
+const char *bench_server(const char *servers, unsigned client)
+{
+    static char server[256];
+    const char *at = servers;
+    for (; client > 0; client--)
+        at = strchr(at, ',') == NULL ? servers : strchr(at, ',') + 1;
+    snprintf(server, sizeof server, "%.*s", (int)strcspn(at, ","), at);
+    return server;
+}
+
 struct shared {
     pthread_barrier_t start;
+    _Atomic bool has_ended;     /* One process of a handover is done, so the other process goes on alone. */
+    _Atomic double unlocked_us; /* The last holder called `unlock` at this time. */
     struct bench_latencies latencies[BENCH_PROCESSES_MAX];
 };
 
@@ -130,25 +144,79 @@ int (*bench_step(const struct bench_step *steps, const char *name))(void *contex
     return steps->step;
 }
 
+static bool is_new_child(void)
+{
+    const pid_t child = fork();
+    if (child < 0)
+        bench_fail("bench: cannot fork");
+    return child == 0;
+}
+
+static bool all_children_succeed(void)
+{
+    int status;
+    bool succeeded = true;
+    while (wait(&status) > 0)
+        succeeded &= status == 0;
+    return succeeded;
+}
+
 int bench_run(const struct bench_work *work, unsigned processes, double seconds)
 {
     if (processes < 1 || processes > BENCH_PROCESSES_MAX)
         bench_fail("bench: %u processes?", processes);
     struct shared *shared = shared_new(processes);
-    for (unsigned i = 0; i < processes; i++) {
-        pid_t child = fork();
-        if (child < 0)
-            bench_fail("bench: cannot fork");
-        if (child == 0)
+    for (unsigned i = 0; i < processes; i++)
+        if (is_new_child())
             _exit(one_process(work, i, seconds, shared));
-    }
-    int status, failed = 0;
-    while (wait(&status) > 0)
-        failed |= status != 0;
+    const bool failed = !all_children_succeed();
     for (unsigned i = 1; i < processes; i++)
         bench_merge(&shared->latencies[0], &shared->latencies[i]);
     if (!failed)
         bench_print(&shared->latencies[0], seconds);
+    munmap(shared, sizeof *shared);
+    return failed;
+}
+
+/* A peer's waiter sets its watch after it has entered the queue, and etcd can take 100 ms to begin such a watch. The
+ * holder therefore keeps the lock this much longer, so that setting the watch does not count as a part of the handover.
+ */
+enum { HOLD_US = 120 * 1000 };
+
+static int take_turns(const struct bench_lock *lock, void *context, int count, struct shared *shared)
+{
+    for (int i = 0; i < count && !shared->has_ended; i++) {
+        if (lock->lock(context) != 0)
+            return 1;
+        if (shared->unlocked_us > 0)
+            bench_add(&shared->latencies[0], bench_now_us() - shared->unlocked_us);
+        while (!shared->has_ended && !lock->has_waiter(context))
+            sched_yield();
+        usleep(HOLD_US);
+        shared->unlocked_us = bench_now_us();
+        if (lock->unlock(context) != 0)
+            return 1;
+    }
+    return 0;
+}
+
+int bench_handover(const struct bench_work *work, const struct bench_lock *lock, int count)
+{
+    struct shared *shared = shared_new(2);
+    const double begun = bench_now_us();
+    for (unsigned i = 0; i < 2; i++) {
+        if (!is_new_child())
+            continue;
+        void *context = work->begin(work->arg, i);
+        const int status = context == NULL || take_turns(lock, context, count / 2, shared);
+        shared->has_ended = true;
+        if (context != NULL)
+            work->end(context);
+        _exit(status);
+    }
+    const bool failed = !all_children_succeed();
+    if (!failed)
+        bench_print(&shared->latencies[0], (bench_now_us() - begun) / 1e6);
     munmap(shared, sizeof *shared);
     return failed;
 }

@@ -45,6 +45,21 @@ int (*bench_step(const struct bench_step *steps, const char *name))(void *contex
  * any process failed. */
 int bench_run(const struct bench_work *work, unsigned processes, double seconds);
 
+/* A lock that two processes hand to each other. `lock` and `unlock` return 0, or anything else to fail the run. */
+struct bench_lock {
+    int (*lock)(void *context);
+    int (*unlock)(void *context);
+    bool (*has_waiter)(void *context);
+};
+
+/* Prints the latencies of `count` handovers, each from the call of `unlock` in one process to the return of `lock` in
+ * the other. `work` gives the contexts, and needs no step. Returns 0, or 1 if a process has failed. */
+int bench_handover(const struct bench_work *work, const struct bench_lock *lock, int count);
+
+/* Returns the server of a client, from a list with commas. The clients take the servers in turn, and client 0 gets the
+ * first. The next call overwrites the text. */
+const char *bench_server(const char *servers, unsigned client);
+
 /* What a log does for each write: 512 bytes past the page cache into a file of zeros, and fdatasync. */
 struct bench_log {
     int fd;

@@ -90,7 +90,7 @@ struct place {
 static void *begin(const void *servers, unsigned process)
 {
     struct place *place = calloc(1, sizeof *place);
-    place->client = open_client(servers, NULL);
+    place->client = open_client(bench_server(servers, process), NULL);
     snprintf(place->file, sizeof place->file, "bare%u", process);
     snprintf(place->made, sizeof place->made, "bare-made%u", process);
     sem_init(&place->answered, 0, 0);
@@ -264,7 +264,8 @@ static int measure_events(const char *servers, int count)
     struct bench_latencies latencies = {0};
     struct client_events events = {.arg = &watch, .changes = on_changes};
     sem_init(&watch.seen, 0, 0);
-    struct client *writer = open_client(servers, NULL), *watcher = open_client(servers, &events);
+    struct client *writer = open_client(bench_server(servers, 0), NULL);
+    struct client *watcher = open_client(bench_server(servers, 1), &events);
     if (make(writer, "bare-event", KIND_FILE) != ERR_OK)
         return 1;
     double begun = bench_now_us();
@@ -302,7 +303,7 @@ int main(int argc, char **argv)
     if (work.step != NULL && argc == 5)
         return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
     if (strcmp(name, "pipe") == 0 && argc == 5)
-        return pipe_writes(servers, (unsigned)atoi(argv[3]), atof(argv[4]));
+        return pipe_writes(bench_server(servers, 0), (unsigned)atoi(argv[3]), atof(argv[4]));
     if (strcmp(name, "event") == 0 && argc == 4)
         return measure_events(servers, atoi(argv[3]));
     if (strcmp(name, "populate") == 0 && argc == 4)

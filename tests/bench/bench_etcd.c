@@ -1,11 +1,16 @@
-/* bench_etcd OPERATION HOST:PORT ... - the same work as bench_mount and bench_bare on etcd, over gRPC (etcd.h).
+/* bench_etcd OPERATION SERVERS ... - the same work as bench_mount and bench_bare on etcd, over gRPC (etcd.h).
+ * SERVERS is a list of HOST:PORT with commas, and the clients take the servers in turn.
  *
- *   put|get|exists|create HOST:PORT PROCESSES SECONDS   one outstanding request each; exists asks for the key alone,
- *                                                       create is put and delete
- *   pipe HOST:PORT OUTSTANDING SECONDS                  puts by one client, that many outstanding
- *   event HOST:PORT COUNT                               from the call of put in one client to the watch in another
- *   populate HOST:PORT COUNT                            keys with 100 bytes
- *   first HOST:PORT                                     returns once a first put is done; retries until then */
+ *   put|get|exists SERVERS PROCESSES SECONDS   one outstanding request each; the reads are serializable, so the
+ *                                              client's own member answers; exists asks for the key alone
+ *   fresh SERVERS PROCESSES SECONDS            a linearizable get
+ *   create|empty SERVERS PROCESSES SECONDS     put and delete, with a value or without
+ *   lock SERVERS PROCESSES SECONDS             lock and unlock, by etcd's lock service
+ *   handover SERVERS COUNT                     from the call of unlock in one client to the lock in another
+ *   pipe SERVERS OUTSTANDING SECONDS           puts by one client, that many outstanding
+ *   event SERVERS COUNT                        from the call of put in one client to the watch in another
+ *   populate SERVERS COUNT                     keys with 100 bytes
+ *   first SERVERS                              returns once a first put is done; retries until then */
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdio.h>
@@ -18,11 +23,20 @@
 
 static const char value[BENCH_VALUE_BYTES] = "v";
 
-enum { PUT_KEY = 1, PUT_VALUE = 2, RANGE_KEY = 1, RANGE_KEYS_ONLY = 8, DELETE_KEY = 1, TXN_SUCCESS = 2, OP_PUT = 2 };
-enum { WATCH_CREATE = 1, WATCH_KEY = 1 };
+enum { PUT_KEY = 1, PUT_VALUE = 2, DELETE_KEY = 1, TXN_SUCCESS = 2, OP_PUT = 2, WATCH_CREATE = 1, WATCH_KEY = 1 };
+enum {
+    RANGE_KEY = 1,
+    RANGE_END = 2,
+    RANGE_SERIALIZABLE = 7,
+    RANGE_KEYS_ONLY = 8,
+    RANGE_COUNT_ONLY = 9,
+    RANGED_COUNT = 4
+};
+enum { LEASE_TTL = 1, LEASE_ID = 2, LOCK_NAME = 1, LOCK_LEASE = 2, UNLOCK_KEY = 1 };
 
-static struct etcd *connect_to(const char *server)
+static struct etcd *connect_to(const char *servers, unsigned client)
 {
+    const char *server = bench_server(servers, client);
     struct etcd *etcd = etcd_connect(server);
     if (etcd == NULL)
         bench_fail("bench_etcd: cannot connect to %s", server);
@@ -62,11 +76,12 @@ struct place {
     struct etcd *etcd;
     struct etcd_message message;
     char file[32], made[32];
+    unsigned lease; /* The first lock sets this id. */
 };
 
-static int put(struct place *place, const char *key)
+static int put(struct place *place, const char *key, size_t value_len)
 {
-    put_message(&place->message, key, sizeof value);
+    put_message(&place->message, key, value_len);
     return call_and_wait(place->etcd, "etcdserverpb.KV/Put", &place->message);
 }
 
@@ -77,13 +92,13 @@ static int delete_key(struct place *place, const char *key)
     return call_and_wait(place->etcd, "etcdserverpb.KV/DeleteRange", &place->message);
 }
 
-static void *begin(const void *server, unsigned process)
+static void *begin(const void *servers, unsigned process)
 {
     struct place *place = calloc(1, sizeof *place);
-    place->etcd = connect_to(server);
+    place->etcd = connect_to(servers, process);
     snprintf(place->file, sizeof place->file, "/p%u", process);
     snprintf(place->made, sizeof place->made, "/made%u", process);
-    if (put(place, place->file) != 0)
+    if (put(place, place->file, sizeof value) != 0)
         return NULL;
     return place;
 }
@@ -99,32 +114,109 @@ static void end(void *context)
 static int step_put(void *context)
 {
     struct place *place = context;
-    return put(place, place->file);
+    return put(place, place->file, sizeof value);
 }
 
-static int range(struct place *place, bool keys_only)
+static int range(struct place *place, bool serializable, bool keys_only)
 {
     place->message.len = 0;
     etcd_bytes(&place->message, RANGE_KEY, place->file, strlen(place->file));
-    if (keys_only)
-        etcd_number(&place->message, RANGE_KEYS_ONLY, 1);
+    etcd_number(&place->message, RANGE_SERIALIZABLE, serializable);
+    etcd_number(&place->message, RANGE_KEYS_ONLY, keys_only);
     return call_and_wait(place->etcd, "etcdserverpb.KV/Range", &place->message);
 }
 
 static int step_get(void *context)
 {
-    return range(context, false);
+    return range(context, true, false);
+}
+
+static int step_fresh(void *context)
+{
+    return range(context, false, false);
 }
 
 static int step_exists(void *context)
 {
-    return range(context, true);
+    return range(context, true, true);
+}
+
+static int put_and_delete(struct place *place, size_t value_len)
+{
+    return put(place, place->made, value_len) != 0 || delete_key(place, place->made) != 0;
 }
 
 static int step_create(void *context)
 {
+    return put_and_delete(context, sizeof value);
+}
+
+static int step_empty(void *context)
+{
+    return put_and_delete(context, 0);
+}
+
+/* --- locks --- */
+
+#define LOCK "/lock"
+
+static int grant_lease(struct place *place)
+{
+    place->lease = (unsigned)getpid();
+    place->message.len = 0;
+    etcd_number(&place->message, LEASE_TTL, 600);
+    etcd_number(&place->message, LEASE_ID, place->lease);
+    return call_and_wait(place->etcd, "etcdserverpb.Lease/LeaseGrant", &place->message);
+}
+
+static int lock(void *context)
+{
     struct place *place = context;
-    return put(place, place->made) != 0 || delete_key(place, place->made) != 0;
+    if (place->lease == 0 && grant_lease(place) != 0)
+        return 1;
+    place->message.len = 0;
+    etcd_bytes(&place->message, LOCK_NAME, LOCK, strlen(LOCK));
+    etcd_number(&place->message, LOCK_LEASE, place->lease);
+    return call_and_wait(place->etcd, "v3lockpb.Lock/Lock", &place->message);
+}
+
+/* The service names the key of a holder or a waiter after the lease. */
+static int unlock(void *context)
+{
+    struct place *place = context;
+    char key[32];
+    snprintf(key, sizeof key, LOCK "/%x", place->lease);
+    place->message.len = 0;
+    etcd_bytes(&place->message, UNLOCK_KEY, key, strlen(key));
+    return call_and_wait(place->etcd, "v3lockpb.Lock/Unlock", &place->message);
+}
+
+static int step_lock(void *context)
+{
+    return lock(context) != 0 || unlock(context) != 0;
+}
+
+/* The count is the last field of the answer. The holder has a key, so the field is never left out. */
+static void set_count(void *arg, const uint8_t *at, size_t len, int status)
+{
+    if (status != 0)
+        bench_fail("bench_etcd: gRPC status %d", status);
+    if (at != NULL)
+        *(int *)arg = len >= 2 && at[len - 2] == RANGED_COUNT << 3 ? at[len - 1] : 0;
+}
+
+static bool has_waiter(void *context)
+{
+    struct place *place = context;
+    int count = -1;
+    place->message.len = 0;
+    etcd_bytes(&place->message, RANGE_KEY, LOCK "/", strlen(LOCK "/"));
+    etcd_bytes(&place->message, RANGE_END, LOCK "0", strlen(LOCK "0"));
+    etcd_number(&place->message, RANGE_COUNT_ONLY, 1);
+    etcd_call(place->etcd, "etcdserverpb.KV/Range", &place->message, false, set_count, &count);
+    while (count < 0)
+        turn(place->etcd);
+    return count > 1;
 }
 
 /* --- many outstanding --- */
@@ -160,11 +252,11 @@ static void send_one(struct etcd *etcd, struct window *window, const char *metho
     window->outstanding++;
 }
 
-static int pipe_puts(const char *server, int outstanding, double seconds)
+static int pipe_puts(const char *servers, int outstanding, double seconds)
 {
     static struct window window;
     static struct etcd_message message;
-    struct etcd *etcd = connect_to(server);
+    struct etcd *etcd = connect_to(servers, 0);
     double begun = bench_now_us();
     put_message(&message, "/pipe", sizeof value);
     while (bench_now_us() - begun < seconds * 1e6) {
@@ -180,11 +272,11 @@ static int pipe_puts(const char *server, int outstanding, double seconds)
 }
 
 /* In transactions of 100 keys, 16 outstanding: the memory is measured, not the time. */
-static int populate(const char *server, int count)
+static int populate(const char *servers, int count)
 {
     static struct window window;
     static struct etcd_message message, one, operation;
-    struct etcd *etcd = connect_to(server);
+    struct etcd *etcd = connect_to(servers, 0);
     char key[64];
     for (int i = 0; i < count;) {
         message.len = 0;
@@ -232,14 +324,14 @@ static void *run_watch(void *arg)
     return NULL;
 }
 
-static int measure_events(const char *server, int count)
+static int measure_events(const char *servers, int count)
 {
     static struct place place;
     static struct watch watch;
     struct bench_latencies latencies = {0};
     pthread_t thread;
-    place.etcd = connect_to(server);
-    watch.etcd = connect_to(server);
+    place.etcd = connect_to(servers, 0);
+    watch.etcd = connect_to(servers, 1);
     sem_init(&watch.seen, 0, 0);
     struct etcd_message *create = &place.message;
     uint8_t key[] = {WATCH_KEY << 3 | 2, 6, '/', 'e', 'v', 'e', 'n', 't'};
@@ -250,7 +342,7 @@ static int measure_events(const char *server, int count)
     double begun = bench_now_us();
     for (int i = 0; i < count; i++) {
         double called = bench_now_us();
-        if (put(&place, "/event") != 0)
+        if (put(&place, "/event", sizeof value) != 0)
             return 1;
         sem_wait(&watch.seen);
         bench_add(&latencies, watch.seen_us - called);
@@ -265,7 +357,7 @@ static int first_put(const char *server)
     for (int tries = 0; tries < 60000; tries++) {
         place.etcd = etcd_connect(server);
         if (place.etcd != NULL)
-            return put(&place, "/first");
+            return put(&place, "/first", sizeof value);
         usleep(1000);
     }
     bench_fail("bench_etcd: %s does not answer", server);
@@ -273,25 +365,24 @@ static int first_put(const char *server)
 
 int main(int argc, char **argv)
 {
-    static const struct {
-        const char *name;
-        int (*step)(void *context);
-    } operations[] = {{"put", step_put}, {"get", step_get}, {"exists", step_exists}, {"create", step_create}};
+    static const struct bench_step steps[] = {
+        {"put", step_put},       {"get", step_get},     {"fresh", step_fresh}, {"exists", step_exists},
+        {"create", step_create}, {"empty", step_empty}, {"lock", step_lock},   {NULL, NULL}};
     if (argc < 3 || argc > 5)
-        bench_fail("usage: bench_etcd OPERATION HOST:PORT ...");
-    const char *name = argv[1], *server = argv[2];
-    for (size_t i = 0; i < sizeof operations / sizeof operations[0] && argc == 5; i++) {
-        struct bench_work work = {.begin = begin, .step = operations[i].step, .end = end, .arg = server};
-        if (strcmp(name, operations[i].name) == 0)
-            return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
-    }
+        bench_fail("usage: bench_etcd OPERATION SERVERS ...");
+    const char *name = argv[1], *servers = argv[2];
+    const struct bench_work work = {.begin = begin, .step = bench_step(steps, name), .end = end, .arg = servers};
+    if (work.step != NULL && argc == 5)
+        return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
+    if (strcmp(name, "handover") == 0 && argc == 4)
+        return bench_handover(&work, &(struct bench_lock){lock, unlock, has_waiter}, atoi(argv[3]));
     if (strcmp(name, "pipe") == 0 && argc == 5)
-        return pipe_puts(server, atoi(argv[3]), atof(argv[4]));
+        return pipe_puts(servers, atoi(argv[3]), atof(argv[4]));
     if (strcmp(name, "event") == 0 && argc == 4)
-        return measure_events(server, atoi(argv[3]));
+        return measure_events(servers, atoi(argv[3]));
     if (strcmp(name, "populate") == 0 && argc == 4)
-        return populate(server, atoi(argv[3]));
+        return populate(servers, atoi(argv[3]));
     if (strcmp(name, "first") == 0)
-        return first_put(server);
+        return first_put(bench_server(servers, 0));
     bench_fail("bench_etcd: no operation '%s' with %d arguments", name, argc - 2);
 }

@@ -10,6 +10,8 @@
  *   ask      a single request to the daemon: an attribute of an open file
  *   disk     what a log does for each write, in any directory: 512 bytes past the page cache, and fdatasync
  *
+ * Each process has a directory of its own in DIR. With `siblings` as a further argument, all processes work in DIR.
+ *
  * bench_mount OPERATION DIR-A DIR-B COUNT turns - one process does the operation so many times in each of two mounts, a
  * few at a time, so that the machine's changes of pace meet both alike. Prints the two medians in us. One more:
  *
@@ -24,17 +26,13 @@
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
-#include <sched.h>
 #include <semaphore.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/inotify.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
@@ -80,6 +78,22 @@ static void end(void *context)
     unlink(place->file);
     rmdir(place->dir);
     free(place);
+}
+
+static void *begin_sibling(const void *directory, unsigned process)
+{
+    struct place *place = calloc(1, sizeof *place);
+    snprintf(place->file, sizeof place->file, "%s/file%u", (const char *)directory, process);
+    snprintf(place->made, sizeof place->made, "%s/made%u", (const char *)directory, process);
+    if (write_file(place->file, O_TRUNC) != 0)
+        perror(place->file); /* The first step then fails the run. */
+    return place;
+}
+
+static void end_sibling(void *context)
+{
+    unlink(((struct place *)context)->file);
+    free(context);
 }
 
 static int step_write(void *context)
@@ -129,10 +143,19 @@ static void *begin_read(const void *arg, unsigned process)
     return place;
 }
 
+static int lock(void *context)
+{
+    return flock(((struct place *)context)->fd, LOCK_EX);
+}
+
+static int unlock(void *context)
+{
+    return flock(((struct place *)context)->fd, LOCK_UN);
+}
+
 static int step_lock(void *context)
 {
-    const struct place *place = context;
-    return flock(place->fd, LOCK_EX) != 0 || flock(place->fd, LOCK_UN) != 0;
+    return lock(context) != 0 || unlock(context) != 0;
 }
 
 static int step_ask(void *context)
@@ -287,17 +310,20 @@ static int measure_in_turns(int (*step)(void *context), const char *a, const cha
     return 0;
 }
 
-/* Shared by the two that hand a lock to each other. */
-struct handover {
-    _Atomic bool ended; /* one of them is done: the other goes on alone */
-    double unlocked_us; /* when the last holder let go */
-    struct bench_latencies latencies;
-};
+static void *begin_handover(const void *directories, unsigned process)
+{
+    struct place *place = calloc(1, sizeof *place);
+    snprintf(place->dir, sizeof place->dir, "%s", ((char *const *)directories)[process]);
+    snprintf(place->file, sizeof place->file, "%s/handover", place->dir);
+    place->fd = open(place->file, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    return place;
+}
 
 /* Whether somebody waits for a lock, as the directory's .pact/locks tells. */
-static bool somebody_waits(const char *locks)
+static bool has_waiter(void *context)
 {
-    char text[4096];
+    char locks[PATH_MAX], text[4096];
+    snprintf(locks, sizeof locks, "%s/.pact/locks", ((struct place *)context)->dir);
     int fd = open(locks, O_RDONLY | O_CLOEXEC);
     ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
     if (len < 0)
@@ -305,49 +331,6 @@ static bool somebody_waits(const char *locks)
     close(fd);
     text[len] = '\0';
     return strstr(text, " waits ");
-}
-
-/* Locks in turn with the other: by the time of an unlock the other waits. */
-static int take_turns(const char *path, const char *locks, int count, struct handover *shared)
-{
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-    for (int i = 0; i < count && fd >= 0; i++) {
-        if (flock(fd, LOCK_EX) != 0)
-            return 1;
-        double now = bench_now_us();
-        if (shared->unlocked_us > 0)
-            bench_add(&shared->latencies, now - shared->unlocked_us);
-        while (!atomic_load(&shared->ended) && !somebody_waits(locks))
-            sched_yield();
-        shared->unlocked_us = bench_now_us();
-        if (flock(fd, LOCK_UN) != 0)
-            return 1;
-    }
-    atomic_store(&shared->ended, true);
-    return fd < 0;
-}
-
-static int measure_handover(const char *a, const char *b, int count)
-{
-    const char *dirs[] = {a, b};
-    char path[PATH_MAX], locks[PATH_MAX];
-    int status, failed = 0;
-    struct handover *shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (shared == MAP_FAILED)
-        bench_fail("bench_mount: mmap: %s", strerror(errno));
-    double begun = bench_now_us();
-    for (int i = 0; i < 2; i++) {
-        snprintf(path, sizeof path, "%s/handover", dirs[i]);
-        snprintf(locks, sizeof locks, "%s/.pact/locks", dirs[i]);
-        pid_t child = fork();
-        if (child == 0)
-            _exit(take_turns(path, locks, count / 2, shared));
-        failed |= child < 0;
-    }
-    while (wait(&status) > 0)
-        failed |= status;
-    bench_print(&shared->latencies, (bench_now_us() - begun) / 1e6);
-    return failed != 0;
 }
 
 int main(int argc, char **argv)
@@ -359,17 +342,22 @@ int main(int argc, char **argv)
         return make_sights(argv[2], atoi(argv[3]));
     if (argc == 6 && strcmp(argv[1], "look") == 0)
         return measure_in_turns(step_look, argv[2], argv[3], atoi(argv[4]));
+    if (argc == 6 && bench_step(steps, argv[1]) != NULL && strcmp(argv[5], "siblings") == 0)
+        return bench_run(&(struct bench_work){begin_sibling, bench_step(steps, argv[1]), end_sibling, argv[2]},
+                         (unsigned)atoi(argv[3]), atof(argv[4]));
     if (argc == 6 && bench_step(steps, argv[1]) != NULL)
         return measure_in_turns(bench_step(steps, argv[1]), argv[2], argv[3], atoi(argv[4]));
     if (argc != 5)
         bench_fail("usage: bench_mount write|create|mkdir|stat|cat|read|lock|ask|disk DIR PROCESSES SECONDS\n"
+                   "       bench_mount write|create|mkdir DIR PROCESSES SECONDS siblings\n"
                    "       bench_mount OPERATION|look DIR-A DIR-B COUNT turns\n"
                    "       bench_mount sights DIR COUNT\n"
                    "       bench_mount event|handover DIR-A DIR-B COUNT");
     if (strcmp(argv[1], "event") == 0)
         return measure_events(argv[2], argv[3], atoi(argv[4]));
     if (strcmp(argv[1], "handover") == 0)
-        return measure_handover(argv[2], argv[3], atoi(argv[4]));
+        return bench_handover(&(struct bench_work){.begin = begin_handover, .end = free, .arg = &argv[2]},
+                              &(struct bench_lock){lock, unlock, has_waiter}, atoi(argv[4]));
     struct bench_work work = {.begin = begin, .step = bench_step(steps, argv[1]), .end = end, .arg = argv[2]};
     if (strcmp(argv[1], "read") == 0)
         work = (struct bench_work){.begin = begin_read, .step = step_cat, .end = free, .arg = argv[2]};

@@ -1,14 +1,18 @@
-/* bench_zk OPERATION HOST:PORT ... - the same work as bench_mount and bench_bare on ZooKeeper, with its own C client.
+/* bench_zk OPERATION SERVERS ... - the same work as bench_mount and bench_bare on ZooKeeper, with its own C client.
+ * SERVERS is a list of HOST:PORT with commas, and the clients take the servers in turn.
  *
- *   set|get|exists|create HOST:PORT PROCESSES SECONDS   one outstanding request each; create is create and delete
- *   pipe HOST:PORT OUTSTANDING SECONDS                  sets by one client, that many outstanding
- *   resolved HOST:PORT OUTSTANDING SECONDS              the same by a client that resolves its servers' names once
- *   ceiling HOST:PORT OUTSTANDING SECONDS               as pipe, but exists, which no server logs: the client's limit
- *   event HOST:PORT COUNT                               from the call of set in one client to the watch in another
- *   gap HOST:PORT,... SECONDS                           sets by one client of each server; prints the longest time
- *                                                       in ms in which one of them got nothing done
- *   populate HOST:PORT COUNT                            znodes of 100 bytes, 1,000 in each directory
- *   first HOST:PORT                                     tries a set until it is done */
+ *   set|get|exists SERVERS PROCESSES SECONDS   one outstanding request each
+ *   fresh SERVERS PROCESSES SECONDS            sync and get
+ *   create|empty SERVERS PROCESSES SECONDS     create and delete, with a value or without
+ *   lock SERVERS PROCESSES SECONDS             lock and unlock, by ZooKeeper's recipe
+ *   handover SERVERS COUNT                     from the call of unlock in one client to the lock in another
+ *   pipe SERVERS OUTSTANDING SECONDS           sets by one client, that many outstanding
+ *   ceiling SERVERS OUTSTANDING SECONDS        as pipe, but exists, which no server logs: the client's limit
+ *   event SERVERS COUNT                        from the call of set in one client to the watch in another
+ *   gap SERVERS SECONDS                        sets by one client of each server; prints the longest time in ms in
+ *                                              which one of them got nothing done
+ *   populate SERVERS COUNT                     znodes of 100 bytes, 1,000 in each directory
+ *   first SERVERS                              tries a set until it is done */
 #define THREADED
 #include <semaphore.h>
 #include <stdbool.h>
@@ -50,6 +54,8 @@ static zhandle_t *connect_to(const char *server)
     zhandle_t *zk = try_connect(server, 30000);
     if (zk == NULL)
         bench_fail("bench_zk: cannot connect to %s", server);
+    /* By default, the client resolves its servers' names and reseeds its random numbers for each request. */
+    zoo_set_servers_resolution_delay(zk, -1);
     return zk;
 }
 
@@ -63,14 +69,15 @@ static void make(zhandle_t *zk, const char *path)
 struct place {
     zhandle_t *zk;
     char file[32], made[32];
+    char ticket[32]; /* This is the path of the client's entry in the queue of the lock. */
 };
 
-static void *begin(const void *server, unsigned process)
+static void *begin(const void *servers, unsigned process)
 {
     struct place *place = calloc(1, sizeof *place);
-    place->zk = connect_to(server);
-    snprintf(place->file, sizeof place->file, "/p%u", process);
-    snprintf(place->made, sizeof place->made, "/made%u", process);
+    place->zk = connect_to(bench_server(servers, process));
+    snprintf(place->file, sizeof place->file, "/p%d", getpid());
+    snprintf(place->made, sizeof place->made, "/made%d", getpid());
     make(place->zk, place->file);
     return place;
 }
@@ -104,11 +111,35 @@ static int step_exists(void *context)
     return zoo_exists(place->zk, place->file, 0, &stat);
 }
 
-static int step_create(void *context)
+static void synced(int code, const char *path, const void *context)
+{
+    (void)path;
+    (void)context;
+    if (code != ZOK)
+        bench_fail("bench_zk: sync: %s", zerror(code));
+}
+
+/* The server keeps the order of a session's requests, so the get need not wait for the answer to the sync. */
+static int step_fresh(void *context)
 {
     struct place *place = context;
-    int code = zoo_create(place->zk, place->made, value, sizeof value, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0);
+    return zoo_async(place->zk, place->file, synced, NULL) != ZOK || step_get(place) != ZOK;
+}
+
+static int create_and_delete(struct place *place, int value_len)
+{
+    int code = zoo_create(place->zk, place->made, value, value_len, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0);
     return code != ZOK ? code : zoo_delete(place->zk, place->made, -1);
+}
+
+static int step_create(void *context)
+{
+    return create_and_delete(context, sizeof value);
+}
+
+static int step_empty(void *context)
+{
+    return create_and_delete(context, 0);
 }
 
 /* --- many outstanding --- */
@@ -150,14 +181,10 @@ static void wait_all(int outstanding)
         sem_wait(&room);
 }
 
-/* Unless it is told not to, the client resolves its servers' names and reseeds its random numbers for each request. */
-static int pipe_requests(const char *server, int outstanding, double seconds, const char *operation)
+static int pipe_requests(const char *server, int outstanding, double seconds, bool writes)
 {
-    const bool resolves = strcmp(operation, "resolved") != 0, writes = strcmp(operation, "ceiling") != 0;
     zhandle_t *zk = connect_to(server);
     struct bench_latencies latencies = {0};
-    if (!resolves)
-        zoo_set_servers_resolution_delay(zk, -1);
     make(zk, "/pipe");
     sem_init(&room, 0, (unsigned)outstanding);
     double begun = bench_now_us();
@@ -211,27 +238,79 @@ static void on_watch(zhandle_t *zk, int type, int state, const char *path, void 
     sem_post(&seen);
 }
 
-static int measure_events(const char *server, int count)
+static int measure_events(const char *servers, int count)
 {
-    zhandle_t *writer = connect_to(server), *watcher = connect_to(server);
+    zhandle_t *writer = connect_to(bench_server(servers, 0)), *watcher = connect_to(bench_server(servers, 1));
     struct bench_latencies latencies = {0};
     char got[BENCH_VALUE_BYTES];
-    make(writer, "/event");
-    sem_init(&seen, 0, 0);
+    make(watcher, "/event");
     double begun = bench_now_us();
     for (int i = 0; i < count; i++) {
         int len = sizeof got;
-        if (zoo_wget(watcher, "/event", on_watch, NULL, got, &len, NULL) != ZOK)
-            return 1;
+        int code = zoo_wget(watcher, "/event", on_watch, NULL, got, &len, NULL);
         double set = bench_now_us();
-        if (zoo_set(writer, "/event", value, sizeof value, -1) != ZOK)
-            return 1;
+        code = code != ZOK ? code : zoo_set(writer, "/event", value, sizeof value, -1);
+        if (code != ZOK)
+            bench_fail("bench_zk: event: %s", zerror(code));
         sem_wait(&seen);
         bench_add(&latencies, seen_us - set);
     }
     bench_print(&latencies, (bench_now_us() - begun) / 1e6);
     zookeeper_close(watcher);
     return zookeeper_close(writer);
+}
+
+/* --- locks --- */
+
+#define LOCK "/lock"
+
+/* Writes the path of the entry before the client's own, or an empty text if the client's entry is the first. */
+static int find_predecessor(const struct place *place, char *to, size_t to_len)
+{
+    struct String_vector names;
+    const char *own = place->ticket + strlen(LOCK "/"), *found = "";
+    const int code = zoo_get_children(place->zk, LOCK, 0, &names);
+    if (code != ZOK)
+        return code;
+    for (int i = 0; i < names.count; i++)
+        if (strcmp(names.data[i], own) < 0 && strcmp(names.data[i], found) > 0)
+            found = names.data[i];
+    snprintf(to, to_len, "%s%s", *found ? LOCK "/" : "", found);
+    return deallocate_String_vector(&names);
+}
+
+static int lock(void *context)
+{
+    struct place *place = context;
+    char before[sizeof place->ticket];
+    if (!*place->ticket)
+        make(place->zk, LOCK);
+    int code = zoo_create(place->zk, LOCK "/", NULL, -1, &ZOO_OPEN_ACL_UNSAFE, ZOO_EPHEMERAL_SEQUENTIAL, place->ticket,
+                          sizeof place->ticket);
+    while (code == ZOK && (code = find_predecessor(place, before, sizeof before)) == ZOK && *before)
+        if (zoo_wexists(place->zk, before, on_watch, NULL, NULL) == ZOK)
+            sem_wait(&seen);
+    return code;
+}
+
+static int unlock(void *context)
+{
+    struct place *place = context;
+    return zoo_delete(place->zk, place->ticket, -1);
+}
+
+static int step_lock(void *context)
+{
+    return lock(context) != ZOK || unlock(context) != ZOK;
+}
+
+static bool has_waiter(void *context)
+{
+    struct Stat stat;
+    const int code = zoo_exists(((struct place *)context)->zk, LOCK, 0, &stat);
+    if (code != ZOK)
+        bench_fail("bench_zk: exists: %s", zerror(code));
+    return stat.numChildren > 1;
 }
 
 /* --- gaps --- */
@@ -308,27 +387,27 @@ static int first_set(const char *server)
 
 int main(int argc, char **argv)
 {
-    static const struct {
-        const char *name;
-        int (*step)(void *context);
-    } operations[] = {{"set", step_set}, {"get", step_get}, {"exists", step_exists}, {"create", step_create}};
+    static const struct bench_step steps[] = {
+        {"set", step_set},       {"get", step_get},     {"fresh", step_fresh}, {"exists", step_exists},
+        {"create", step_create}, {"empty", step_empty}, {"lock", step_lock},   {NULL, NULL}};
     if (argc < 3 || argc > 5)
-        bench_fail("usage: bench_zk OPERATION HOST:PORT ...");
-    const char *name = argv[1], *server = argv[2];
-    for (size_t i = 0; i < sizeof operations / sizeof operations[0] && argc == 5; i++) {
-        struct bench_work work = {.begin = begin, .step = operations[i].step, .end = end, .arg = server};
-        if (strcmp(name, operations[i].name) == 0)
-            return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
-    }
-    if ((strcmp(name, "pipe") == 0 || strcmp(name, "resolved") == 0 || strcmp(name, "ceiling") == 0) && argc == 5)
-        return pipe_requests(server, atoi(argv[3]), atof(argv[4]), name);
+        bench_fail("usage: bench_zk OPERATION SERVERS ...");
+    const char *name = argv[1], *servers = argv[2];
+    const struct bench_work work = {.begin = begin, .step = bench_step(steps, name), .end = end, .arg = servers};
+    sem_init(&seen, 0, 0);
+    if (work.step != NULL && argc == 5)
+        return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
+    if (strcmp(name, "handover") == 0 && argc == 4)
+        return bench_handover(&work, &(struct bench_lock){lock, unlock, has_waiter}, atoi(argv[3]));
+    if ((strcmp(name, "pipe") == 0 || strcmp(name, "ceiling") == 0) && argc == 5)
+        return pipe_requests(bench_server(servers, 0), atoi(argv[3]), atof(argv[4]), strcmp(name, "pipe") == 0);
     if (strcmp(name, "event") == 0 && argc == 4)
-        return measure_events(server, atoi(argv[3]));
+        return measure_events(servers, atoi(argv[3]));
     if (strcmp(name, "gap") == 0 && argc == 4)
-        return measure_gap(server, atof(argv[3]));
+        return measure_gap(servers, atof(argv[3]));
     if (strcmp(name, "populate") == 0 && argc == 4)
-        return populate(server, atoi(argv[3]));
+        return populate(servers, atoi(argv[3]));
     if (strcmp(name, "first") == 0)
-        return first_set(server);
+        return first_set(servers);
     bench_fail("bench_zk: no operation '%s' with %d arguments", name, argc - 2);
 }

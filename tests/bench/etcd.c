@@ -190,15 +190,29 @@ void etcd_call(struct etcd *etcd, const char *method, const struct etcd_message 
     assert(stream > 0);
 }
 
+static bool send_bytes(const struct etcd *etcd, const uint8_t *at, size_t len)
+{
+    return len == 0 || send(etcd->fd, at, len, MSG_NOSIGNAL) == (ssize_t)len;
+}
+
+/* The frames leave together, as those of etcd's own client do. Each separate frame would wake the server. */
 static bool send_all(struct etcd *etcd)
 {
+    uint8_t frames[64 * 1024];
+    size_t used = 0;
     for (;;) {
         const uint8_t *at;
         ssize_t len = nghttp2_session_mem_send(etcd->session, &at);
         if (len <= 0)
-            return len == 0;
-        if (send(etcd->fd, at, (size_t)len, MSG_NOSIGNAL) != len)
-            return false;
+            return len == 0 && send_bytes(etcd, frames, used);
+        if (used + (size_t)len > sizeof frames) {
+            if (!send_bytes(etcd, frames, used))
+                return false;
+            used = 0;
+        }
+        assert((size_t)len <= sizeof frames);
+        memcpy(frames + used, at, (size_t)len);
+        used += (size_t)len;
     }
 }
 
@@ -208,5 +222,5 @@ bool etcd_turn(struct etcd *etcd)
     if (!send_all(etcd))
         return false;
     ssize_t len = recv(etcd->fd, bytes, sizeof bytes, 0);
-    return len > 0 && nghttp2_session_mem_recv(etcd->session, bytes, (size_t)len) == len && send_all(etcd);
+    return len > 0 && nghttp2_session_mem_recv(etcd->session, bytes, (size_t)len) == len;
 }
