@@ -15,6 +15,7 @@
 
 #include "fs/client/client.h"
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 
 /* --- histories --- */
 
@@ -329,7 +330,7 @@ static void random_histories(void **arg)
     (void)arg;
     size_t runs = 10000, kinds[CHANGE_META + 1] = {0}, exchanges = 0, anew = 0, linked = 0;
     for (size_t run = 0; run < runs; run++) {
-        seed = run + 1;
+        seed = run + first_seed();
         struct pair pair = pair_new();
         for (uint32_t i = pick(100); i > 0; i--)
             random_op(&pair);
@@ -450,6 +451,27 @@ static void parent_and_child(void **arg)
     pair_free(&pair);
 }
 
+/* A file takes the place of its directory, so its first name is created again. Its second name stays, and must still
+ * get the change of data. */
+static void written_while_one_name_is_created_again(void **arg)
+{
+    (void)arg;
+    struct pair pair = pair_new();
+    make(&pair, "d", KIND_DIRECTORY);
+    make(&pair, "d/file", KIND_FILE);
+    link_to(&pair, "d/file", "second");
+    pair.both = false;
+    move(&pair, "d/file", "file", RENAME_PLAIN);
+    drop(&pair, "d");
+    move(&pair, "file", "d", RENAME_PLAIN);
+    append(&pair, "second");
+    struct changes changes = check(&pair);
+    assert_int_equal(count_of(&changes, CHANGE_CREATE), 1);
+    assert_int_equal(count_of(&changes, CHANGE_DATA), 1);
+    changes_free(&changes);
+    pair_free(&pair);
+}
+
 /* A log's rotation: log.0 → log.1 → … → log.999, in one go and without a detour. */
 static void rotation(void **arg)
 {
@@ -528,7 +550,7 @@ int main(void)
         cmocka_unit_test(circle_of_three),    cmocka_unit_test(another_name),
         cmocka_unit_test(directory_replaced), cmocka_unit_test(parent_and_child),
         cmocka_unit_test(rotation),           cmocka_unit_test(birth),
-        cmocka_unit_test(the_rest),
+        cmocka_unit_test(the_rest),           cmocka_unit_test(written_while_one_name_is_created_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -65,6 +65,14 @@ static void compare(const struct node *before, const struct node *after, struct 
         changes_add(changes, CHANGE_META, after);
 }
 
+/* A name that is created again needs no report of other changes, but the file's remaining names do. */
+static bool are_all_names_anew(const struct mirror *mirror, const struct node *name)
+{
+    while (name != NULL && mirror_made_anew(mirror, node_name_id(name)))
+        name = node_next_name(name);
+    return name == NULL;
+}
+
 static void compare_all(struct mirror *mirror)
 {
     const struct node *node;
@@ -72,7 +80,7 @@ static void compare_all(struct mirror *mirror)
     for (uint64_t cursor = 0; (node = state_each_node(mirror->before, &cursor)) != NULL;) {
         node_stat(node, &stat);
         const struct node *now = state_node(mirror->after, stat.id);
-        if (now != NULL && !mirror_made_anew(mirror, node_name_id(node)))
+        if (now != NULL && !are_all_names_anew(mirror, node))
             compare(node, now, mirror->changes);
     }
 }
