@@ -138,10 +138,11 @@ bool subscriber_had_data(const struct subscriber *subscriber, const struct state
 }
 
 /* A file that the view had while it was small may be open, so it keeps its content when it grows. Other hosts cannot
- * have opened an unborn file. */
+ * have opened an unborn file, and an empty one has no content to keep. */
 static bool may_be_open(const struct subscriber *subscriber, const struct file_news *news)
 {
-    return news->recipient->before && (!news->touched->born || news->touched->session == subscriber->session);
+    const bool is_first_content = news->touched->born && data_size(news->touched->before) == 0;
+    return news->recipient->before && (!is_first_content || news->touched->session == subscriber->session);
 }
 
 static bool needs_content(struct subscriptions *subscriptions, const struct subscriber *subscriber,

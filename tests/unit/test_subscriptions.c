@@ -14,6 +14,7 @@
 #include "replica/view/plant_view.h"
 #include "replica/view/subscriptions.h"
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 #include "tests/support/view_sample.h"
@@ -256,25 +257,29 @@ static void play_seed(struct run *run)
     changes_free(&run->changed);
 }
 
+static void run_seed(struct run *run, uint64_t seed)
+{
+    run->workload = (struct workload){.random = seed, .clients = seed % 2 == 0};
+    run->workload.ahead = seed % 3 == 0 ? state_new() : NULL;
+    run->state = state_new();
+    run->subscriptions = subscriptions_new();
+    play_seed(run);
+    if (run->workload.ahead != NULL) {
+        assert_int_equal(state_nodes(run->workload.ahead), state_nodes(run->state));
+        state_free(run->workload.ahead);
+    }
+    assert_int_equal(subscriptions_count(run->subscriptions), 0);
+    subscriptions_free(run->subscriptions);
+    state_free(run->state);
+}
+
 static void test_views_are_what_there_is(void **unused)
 {
     struct run run = {0};
     (void)unused;
     const int seeds = soaked(SEEDS);
-    for (int seed = 1; seed <= seeds; seed++) {
-        run.workload = (struct workload){.random = (uint64_t)seed, .clients = seed % 2 == 0};
-        run.workload.ahead = seed % 3 == 0 ? state_new() : NULL;
-        run.state = state_new();
-        run.subscriptions = subscriptions_new();
-        play_seed(&run);
-        if (run.workload.ahead != NULL) {
-            assert_int_equal(state_nodes(run.workload.ahead), state_nodes(run.state));
-            state_free(run.workload.ahead);
-        }
-        assert_int_equal(subscriptions_count(run.subscriptions), 0);
-        subscriptions_free(run.subscriptions);
-        state_free(run.state);
-    }
+    FOR_SEEDS (seed, seeds)
+        run_seed(&run, seed);
     print_message("%d seeds, %d entries each, %d mounts: %d steps, %d KiB, %d changes; %d znodes looked at, %d whole "
                   "directories, %d files without content\n",
                   seeds, ENTRIES, MOUNTS, (int)run.steps, (int)(run.bytes / 1024), (int)run.changes, (int)run.nodes,
@@ -284,6 +289,13 @@ static void test_views_are_what_there_is(void **unused)
 
 #ifndef PACT_PLANT
 /* --- cases that few seeds come upon --- */
+
+/* With this seed, an unborn file has a little data, and its first commit makes it large. */
+static void test_content_stays_at_a_birth(void **unused)
+{
+    (void)unused;
+    run_seed(&(struct run){0}, 34399772);
+}
 
 /* Opens one mount in the story's session, which subscribes to a directory. */
 static struct mount *begin_story(struct run *run, const struct story *story, enum subscription_kind kind,
@@ -421,7 +433,7 @@ static void test_spoiled_records_are_no_harm(void **unused)
     struct workload random = {.random = 5};
     size_t taken = 0, steps = 0;
     (void)unused;
-    for (uint64_t seed = 1; seed <= SPOILED; seed++) {
+    FOR_SEEDS (seed, SPOILED) {
         struct view_bytes records = {0};
         view_sample(1 + seed % 8, &records);
         steps += view_play((struct bytes){records.at, records.len});
@@ -458,6 +470,7 @@ int main(void)
         cmocka_unit_test(test_a_further_name_moves_behind_the_listing),
         cmocka_unit_test(test_the_name_listed_last_is_renamed),
         cmocka_unit_test(test_a_directory_is_emptied_and_removed_at_once),
+        cmocka_unit_test(test_content_stays_at_a_birth),
         cmocka_unit_test(test_spoiled_records_are_no_harm),
         cmocka_unit_test(test_views_are_what_there_is),
     };
