@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/seed.h"
 #include "tests/support/state_client.h"
 
 /* --- a tree with somebody who watches --- */
@@ -498,5 +499,6 @@ int main(void)
         cmocka_unit_test(each_path_that_is_different_is_told),
         cmocka_unit_test(a_multi_tells_what_its_operations_would),
     };
+    srandom((unsigned)first_seed());
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "replica/state/load/excerpt.h"
 #include "replica/state/principal.h"
 #include "replica/view/query_result.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_workload.h"
 
 enum { BEFORE = 1500, AFTER = 700, PART_BYTES = 50000 };
@@ -165,7 +166,7 @@ static void any_history_gives_the_same_directory(void **unused)
 {
     (void)unused;
     int second_passes = 0;
-    for (uint64_t seed = 1; seed <= (getenv("PACT_SOAK") ? 300u : 30u); seed++) {
+    FOR_SEEDS (seed, getenv("PACT_SOAK") ? 300 : 30) {
         struct history *history = history_new(seed);
         const struct node *child = node_first_child(state_node(history->state, ROOT_ID));
         second_passes += check_path(history, options_for((struct bytes){"", 0})) == 2;

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "fs/mount/events/ghost_queue.h"
+#include "tests/support/seed.h"
 
 enum { NODES = 4000, NAMES = 5, DEPTH = 6, LIVE = 60, TAKEN = 6 };
 
@@ -490,7 +491,7 @@ static void test_random_histories_below_the_limit(void **unused)
 {
     (void)unused;
     unsigned circles = 0, overflows = 0;
-    for (uint64_t seed = 1; seed <= 60; seed++)
+    FOR_SEEDS (seed, 60)
         history(seed, 100000, 3 + (unsigned)seed % 6, true, &circles, &overflows);
     assert_int_equal(circles + overflows, 0);
 }
@@ -500,7 +501,7 @@ static void test_random_histories_beyond_the_limit(void **unused)
 {
     (void)unused;
     unsigned circles = 0, overflows = 0;
-    for (uint64_t seed = 1; seed <= 120; seed++)
+    FOR_SEEDS (seed, 120)
         history(seed, 2 + seed % 40, 2 + (unsigned)seed % 8, false, &circles, &overflows);
     assert_true(overflows > 1000);
     print_message("beyond the limit %u times; %u names made anew because moves formed a circle\n", overflows, circles);
@@ -510,7 +511,7 @@ static void test_random_histories_beyond_the_limit(void **unused)
 static void test_random_histories_of_both(void **unused)
 {
     (void)unused;
-    for (uint64_t seed = 1; seed <= 200; seed++) {
+    FOR_SEEDS (seed, 200) {
         struct model *m = calloc(1, sizeof *m);
         assert_non_null(m);
         m->both = true;

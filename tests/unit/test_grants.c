@@ -10,6 +10,7 @@
 
 #include "replica/state/principal.h"
 #include "tests/support/grant_world.h"
+#include "tests/support/seed.h"
 
 /* --- reading --- */
 
@@ -328,7 +329,7 @@ static void test_by_chance(void **unused)
 {
     (void)unused;
     unsigned done[2] = {0};
-    for (uint64_t seed = 1; seed <= RUNS; seed++)
+    FOR_SEEDS (seed, RUNS)
         run_by_chance(seed, done);
     print_message("%u requests of teams were carried out, %u refused\n", done[1], done[0]);
     assert_true(done[0] > RUNS * 10 && done[1] > RUNS * 10);

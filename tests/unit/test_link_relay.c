@@ -2,10 +2,11 @@
  * nothing arrives twice, out of order or altered; and once the carrier is good again the link comes up by itself and
  * whatever is sent from then on arrives. The relay asserts besides that credit is never exceeded.
  *
- * A run that fails says its seed; PACT_SEED=n runs that one alone, PACT_RUNS=n so many. */
+ * A run that fails says its seed; SEED=n runs that one alone, PACT_RUNS=n so many. */
 #include "tests/support/effort.h"
 #include "tests/support/keys.h"
 #include "tests/support/relay.h"
+#include "tests/support/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -237,7 +238,7 @@ static int say_seed(void **state)
 {
     (void)state;
     if (running != 0)
-        print_error("it was PACT_SEED=%llu\n", (unsigned long long)running);
+        print_error("it was SEED=%llu\n", (unsigned long long)running);
     return 0;
 }
 
@@ -247,8 +248,8 @@ static void a_bad_carrier_costs_time_and_nothing_else(void **state)
     struct link_keys keys[2], none[2] = {{0}};
     struct totals totals = {0};
     make_keys(&keys[LINK_CLIENT], &keys[LINK_REPLICA]);
-    const uint64_t first = number_from("PACT_SEED", 1);
-    const uint64_t runs = number_from("PACT_RUNS", getenv("PACT_SEED") != NULL   ? 1
+    const uint64_t first = number_from("SEED", first_seed());
+    const uint64_t runs = number_from("PACT_RUNS", getenv("SEED") != NULL        ? 1
                                                    : getenv("PACT_SOAK") != NULL ? SOAK_RUNS
                                                                                  : RUNS);
     for (uint64_t seed = first; seed < first + runs; seed++) {

@@ -12,6 +12,7 @@
 #include "replica/state/principal.h"
 #include "replica/state/view.h"
 #include "replica/view/query_result.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 
@@ -116,10 +117,10 @@ static void assert_told(const struct state *state, const struct query_item *item
 static void a_tree_is_told_as_it_is(void **unused)
 {
     (void)unused;
-    for (uint64_t seed = 1; seed <= 5; seed++) {
+    FOR_SEEDS (seed, 5) {
         struct workload workload;
         struct state *state = random_state(seed, &workload);
-        struct bytes left = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), 1000 * seed);
+        struct bytes left = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), 1000 * (1 + (seed - 1) % 5));
         uint64_t count = 0;
         for (struct query_item item; query_next_item(&left, &item); count++)
             assert_told(state, &item);
@@ -377,7 +378,7 @@ static void what_was_told_is_a_view(void **unused)
 {
     (void)unused;
     uint64_t links = 0;
-    for (uint64_t seed = 1; seed <= 5; seed++) {
+    FOR_SEEDS (seed, 5) {
         struct workload workload;
         struct state *state = random_state(seed, &workload), *view;
         const struct node *name;
@@ -451,7 +452,7 @@ static void what_stays_is_told(void **unused)
     (void)unused;
     struct places *places = calloc(1, sizeof *places);
     uint64_t unmoved = 0;
-    for (uint64_t seed = 1; seed <= 40; seed++) {
+    FOR_SEEDS (seed, 40) {
         struct workload workload;
         struct state *state = random_state(seed, &workload);
         struct query query = below("", QUERY_ALL_BELOW, TELL_LISTED);

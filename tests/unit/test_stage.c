@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "fs/mount/written/stage.h"
+#include "tests/support/seed.h"
 
 /* The stage committed on `current`: a new version. */
 static struct data *commit(const struct stage *stage, struct data *current)
@@ -180,7 +181,7 @@ static void random_writers_agree_with_plain_bytes(void **unused)
 {
     struct model *model = calloc(1, sizeof *model);
     (void)unused;
-    srand(1);
+    srand((unsigned)first_seed());
     for (int round = 0; round < 2000; round++) {
         struct stage stage = {0};
         struct data *base = random_base(model, round);
@@ -213,7 +214,7 @@ static void a_reduced_rewrite_gives_the_same_file(void **unused)
 {
     enum { MOST = 300 * LIMIT_BLOCK_BYTES, ROUNDS = 200 };
     static uint8_t bytes[MOST], got[MOST];
-    unsigned seed = 1, reduced = 0;
+    unsigned seed = (unsigned)first_seed(), reduced = 0;
     (void)unused;
     for (size_t i = 0; i < MOST; i++)
         bytes[i] = (uint8_t)rand_r(&seed);

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/seed.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
@@ -40,7 +41,7 @@ static void test_nothing_of_the_old_ensemble_is_left(void **data)
 {
     static const uint8_t none[CLUSTER_ID_BYTES];
     (void)data;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    FOR_SEEDS (seed, SEEDS) {
         struct state *state = random_state(seed), *other = copy_of(state);
         const uint64_t before = state_zxid(state);
         assert_true(state_leave_ensemble(state));

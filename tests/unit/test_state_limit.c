@@ -9,6 +9,7 @@
 
 #include "replica/state/principal.h"
 #include "replica/state/tree_limit.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_client.h"
 #include "tests/support/state_workload.h"
 
@@ -286,7 +287,7 @@ static void an_older_state_version_has_no_limit(void **state)
 static void a_loaded_state_refuses_the_same_entries(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 6; seed++) {
+    FOR_SEEDS (seed, 6) {
         struct story *stories[] = {story_new(), story_new()};
         struct workload workload = {.random = seed, .zxid = 2, .clients = seed % 2 == 0};
         unsigned refusals = 0;

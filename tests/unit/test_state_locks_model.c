@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_model.h"
 #include "tests/support/state_workload.h"
@@ -145,7 +146,7 @@ static void run_seed(uint64_t seed, int entries, bool herd)
 static void test_random_locks_against_the_model(void **unused)
 {
     (void)unused;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    FOR_SEEDS (seed, SEEDS)
         run_seed(seed * 104729, ENTRIES, false);
     print_message("%d seeds of %d entries: %d held at once, %d refused, %d waited, %d deadlocks; %d granted, %d times "
                   "several at once; %d snapshots on the way\n",
@@ -163,7 +164,7 @@ static void test_herds_against_the_model(void **unused)
 {
     (void)unused;
     seen.queue = 0;
-    for (uint64_t seed = 1; seed <= HERD_SEEDS; seed++)
+    FOR_SEEDS (seed, HERD_SEEDS)
         run_seed(seed * 15485863, HERD_ENTRIES, true);
     print_message("the longest queue had %d\n", (int)seen.queue);
     assert_true(seen.queue >= 20);

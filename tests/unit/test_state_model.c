@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_model.h"
 #include "tests/support/state_workload.h"
 
@@ -47,22 +48,32 @@ static void run(uint64_t seed)
     state_free(state);
 }
 
+/* Returns an operation that has not succeeded often enough yet, or OPS. */
+static int find_rare_operation(void)
+{
+    int op = 0;
+    while (op < OPS && (op == OP_SET_CLUSTER || seen[op][ERR_OK] >= TIMES(op == OP_SET_STATE_VERSION ? 10u : 30u)))
+        op++;
+    return op;
+}
+
 static void test_random_entries_against_the_model(void **unused)
 {
     (void)unused;
     uint64_t total = 0, combinations = 0;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
-        run(seed * 7919);
+    unsigned seeds = 0;
+    for (int rare; (rare = find_rare_operation()) < OPS || seeds < SEEDS; seeds++) {
+        if (seeds == 10 * SEEDS)
+            fail_msg("operation %d succeeded only %d times", rare, (int)seen[rare][ERR_OK]);
+        run((first_seed() + seeds) * 7919);
+    }
     for (int op = 0; op < OPS; op++) {
         for (int code = 0; code < CODES; code++) {
             total += seen[op][code];
             combinations += seen[op][code] > 0;
         }
-        bool tried = op == OP_SET_CLUSTER || seen[op][ERR_OK] >= TIMES(op == OP_SET_STATE_VERSION ? 10u : 30u);
-        if (!tried)
-            fail_msg("operation %d succeeded only %d times", op, (int)seen[op][ERR_OK]);
     }
-    print_message("%d entries of %d seeds agree; %d combinations of operation and code\n", (int)total, SEEDS,
+    print_message("%d entries of %u seeds agree; %d combinations of operation and code\n", (int)total, seeds,
                   (int)combinations);
     assert_true(combinations > 80);
 }

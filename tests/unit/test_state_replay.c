@@ -10,6 +10,7 @@
 
 #include "replica/state/internal.h"
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
@@ -85,7 +86,7 @@ static void test_every_prefix_gives_the_same_digest(void **unused)
 {
     (void)unused;
     uint64_t sums[3] = {0};
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    FOR_SEEDS (seed, SEEDS) {
         struct state *first = state_new(), *second = state_new();
         struct history *history = history_new(seed, first);
         struct changes changes = {0};
@@ -259,7 +260,7 @@ static void test_snapshot_at_any_point_plus_the_rest(void **unused)
 {
     (void)unused;
     int taken = 0;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    FOR_SEEDS (seed, SEEDS)
         taken += snapshots_of_one_seed(seed * 31);
     print_message("%d snapshots taken while entries went on; each plus the rest gave the same state\n", taken);
     assert_true(taken > TIMES(50));

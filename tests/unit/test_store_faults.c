@@ -2,6 +2,7 @@
  * was not yet synced is withdrawn, and all goes on when there is space. Failing: nothing is acknowledged, the store
  * refuses everything from then on, and a new start has all that was acknowledged. */
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/simdisk.h"
 #include "tests/support/store_model.h"
 
@@ -84,7 +85,7 @@ static void test_full_at_every_call(void **state)
     (void)state;
     static const uint64_t durations[] = {1, 2, 3, 7, 40};
     uint64_t points = 0;
-    for (uint64_t seed = 1; seed <= TIMES(5); seed++)
+    FOR_SEEDS (seed, TIMES(5))
         for (size_t d = 0; d < sizeof durations / sizeof durations[0]; d++)
             for (uint64_t call = 1; work_with_full_disk(seed, call, durations[d]); call++)
                 points++;
@@ -138,7 +139,7 @@ static void test_failing_at_every_call(void **state)
 {
     (void)state;
     uint64_t points = 0;
-    for (uint64_t seed = 1; seed <= TIMES(10); seed++)
+    FOR_SEEDS (seed, TIMES(10))
         for (int power_lost = 0; power_lost < 2; power_lost++)
             for (uint64_t call = 1; work_with_failing_disk(seed, call, power_lost); call++)
                 points++;

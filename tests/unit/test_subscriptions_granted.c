@@ -14,6 +14,7 @@
 #include "replica/state/principal.h"
 #include "replica/view/subscriptions_internal.h"
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 #include "tests/support/view_sample.h"
@@ -263,7 +264,7 @@ static void test_nothing_is_told_that_may_not_be_read(void **unused)
 {
     struct run run = {0};
     (void)unused;
-    for (uint64_t seed = 1; seed <= (uint64_t)soaked(SEEDS); seed++) {
+    FOR_SEEDS (seed, soaked(SEEDS)) {
         run.workload = (struct workload){.random = seed};
         run.principal = 0;
         run.fixed = seed % 2 == 0;

@@ -15,6 +15,7 @@
 #include "fs/pactctl/tar/tar_block.h"
 #include "proto/base/memory.h"
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 #include "tests/support/tar_tree.h"
 
 enum { TEXT_BYTES = 8192, NAMES = 40, SMALL_STACK_BYTES = 256 * 1024 };
@@ -197,7 +198,7 @@ static void *round_trip(void *tree)
 static void arbitrary_trees_come_back(void **data)
 {
     const char *one = getenv("SEED");
-    const uint64_t first = one != NULL ? strtoull(one, NULL, 10) : 1;
+    const uint64_t first = one != NULL ? strtoull(one, NULL, 10) : first_seed();
     const uint64_t seeds = one != NULL ? 1 : getenv("PACT_SOAK") != NULL ? 20000 : TIMES(200);
     (void)data;
     for (uint64_t seed = first; seed < first + seeds; seed++) {

@@ -14,6 +14,7 @@
 
 #include "proto/base/limits.h"
 #include "tests/support/effort.h"
+#include "tests/support/seed.h"
 
 enum { WATCHERS = 5, PATHS = 12 };
 
@@ -239,7 +240,7 @@ static void random_operations_agree_with_a_table(void **state)
         model.names[i][0] = (char)('0' + i);
         model.watchers[i] = watcher_new(model.names[i]);
     }
-    srandom(7);
+    srandom(7 * (unsigned)first_seed());
     for (int step = 0; step < TIMES(50000); step++) {
         const unsigned what = (unsigned)random() % 8, kinds = 1 + (unsigned)random() % WATCH_ALL;
         model_step(&model, what, (size_t)random() % WATCHERS, (size_t)random() % PATHS, kinds);

@@ -1,7 +1,7 @@
 /* Gives the state machine of open files random inputs, which must keep its invariants. */
 #include <stdlib.h>
-#include <time.h>
 
+#include "tests/support/seed.h"
 #include "tests/support/written_world.h"
 
 static uint64_t pick(uint64_t below)
@@ -263,7 +263,7 @@ static void random_inputs_keep_the_invariants(void **unused)
 {
     enum { INPUTS = 400 };
     const char *given = getenv("SEED");
-    const uint64_t first = given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL) * 1000;
+    const uint64_t first = given ? strtoull(given, NULL, 10) : first_seed();
     const uint64_t runs = getenv("PACT_SOAK") ? 200000 : 2000;
     print_message("seeds from %llu\n", (unsigned long long)first);
     for (uint64_t seed = first; seed < first + runs; seed++) {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "replica/zab/history.h"
+#include "tests/support/seed.h"
 
 static struct history history_of(uint64_t base, uint64_t purged, const struct zab_run *runs, size_t count)
 {
@@ -116,7 +117,7 @@ static void change(struct history *history, struct plain *plain, uint64_t *seed)
 static void random_histories_agree_with_a_list(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 200; seed++) {
+    FOR_SEEDS (seed, 200) {
         uint64_t random = seed;
         struct history history = history_of(0, 0, NULL, 0);
         struct plain plain = {.count = 0};

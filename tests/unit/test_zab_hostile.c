@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/seed.h"
 #include "tests/support/zab_tale.h"
 
 enum { SEEDS = 300, STEPS = 3000 };
@@ -134,7 +135,7 @@ static void lies_end_no_core(void **state)
 {
     (void)state;
     uint64_t misled = 0;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    FOR_SEEDS (seed, SEEDS)
         play(seed, &misled);
     print_message("%d seeds, %d steps each, every tenth with a lie: %llu ensembles misled, no core ended by itself\n",
                   SEEDS, STEPS, (unsigned long long)misled);

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/seed.h"
 #include "tests/support/zab_tale.h"
 
 enum { FAULTS_MS = 4000, CALM_MS = 6000 };
@@ -188,7 +189,7 @@ static void runs(size_t members, uint64_t seeds)
     struct tale_counts total = {0};
     uint64_t most_ms = 0, sum_ms = 0;
     const char *from = getenv("ZAB_SEED"), *many = getenv("ZAB_SEEDS");
-    uint64_t first = from != NULL ? strtoull(from, NULL, 10) : 1;
+    uint64_t first = from != NULL ? strtoull(from, NULL, 10) : first_seed();
     seeds = from != NULL ? 1 : many != NULL ? strtoull(many, NULL, 10) : seeds;
     for (uint64_t seed = first; seed < first + seeds; seed++) {
         struct tale *tale = tale_new(members, seed * 8 + members);
