@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(pactfs VERSION 1.0.0 LANGUAGES C)
+project(pactfs VERSION 1.2.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS OFF)
@@ -14,11 +14,14 @@ endforeach()
 
 option(PACT_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PACT_WERROR "treat warnings as errors" OFF)
+option(PACT_LTO "optimise pactd and pactfs at link time (gcc)" ON)
+option(PACT_PLANTED "build the simulator a second time, with the bugs that it must find" ON)
 option(PACT_COVERAGE "measure the tests' coverage (gcov)" OFF)
 option(PACT_FUZZ "build the libFuzzer programs (clang)" OFF)
 option(PACT_BENCH "build the peers' benchmark programs (need the clients of ZooKeeper and libnghttp2)" OFF)
 set(PACT_SANITIZE "" CACHE STRING "sanitizers: address,undefined or thread")
-set(PACT_FUZZ_SECONDS 5 CACHE STRING "how long ctest runs each fuzzer")
+set(PACT_FUZZ_SECONDS "" CACHE STRING "how long ctest runs each fuzzer; by default a number of runs bounds it")
+set(PACT_FURTHER_CHECKS "" CACHE PATH "a directory of programs check-*, which ctest runs on the directory of the built programs")
 
 add_compile_definitions(_GNU_SOURCE PACT_VERSION="${PROJECT_VERSION}")
 # libfuse requires 64-bit offsets. The size of time_t must remain that of the system's libraries.
@@ -73,7 +76,7 @@ endif()
 
 # Optimising pactd and pactfs as a whole takes 3 to 5 % off a write. The objects have machine code as well, so that pactctl
 # and the many tests link as quickly as without; only gcc can make such objects.
-if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE MATCHES "^Rel" AND NOT PACT_SANITIZE AND NOT PACT_COVERAGE)
+if(PACT_LTO AND CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE MATCHES "^Rel" AND NOT PACT_SANITIZE AND NOT PACT_COVERAGE)
   set(whole_program -flto=auto -ffat-lto-objects)
   add_compile_options(${whole_program})
 endif()
@@ -229,9 +232,9 @@ install(FILES fs/man/pactctl.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES fs/man/pactfs-semantics.7 replica/man/pactfs-operations.7 replica/man/pactfs-zookeeper.7
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
 install(FILES fs/man/pactfs.8 replica/man/pactd.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
-install(FILES README.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md RELEASES.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 file(GLOB recipes LIST_DIRECTORIES false CONFIGURE_DEPENDS examples/*)
-list(FILTER recipes EXCLUDE REGEX "(packages|quickstart.*|[.]service|[.]md)$") # The first two need the sources
+list(FILTER recipes EXCLUDE REGEX "(/can-mount|/packages|/quickstart[^/]*|[.]service|[.]md)$") # The first three serve the build.
 install(PROGRAMS ${recipes} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES examples/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples OPTIONAL)

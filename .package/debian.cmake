@@ -10,6 +10,6 @@ file(INSTALL ${here}/copyright DESTINATION ${doc})
 file(REMOVE ${doc}/LICENSE)
 string(TIMESTAMP now "%a, %d %b %Y %H:%M:%S +0000" UTC)
 file(WRITE ${doc}/changelog
-     "pactfs (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium\n\n  * Built from its sources.\n\n -- ${CPACK_PACKAGE_CONTACT}  ${now}\n")
+     "pactfs (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium\n\n  * See /usr/share/doc/pactfs/RELEASES.md.\n\n -- ${CPACK_PACKAGE_CONTACT}  ${now}\n")
 file(GLOB pages ${root}/usr/share/man/man*/*.[0-9])
 execute_process(COMMAND gzip -9nf ${pages} ${doc}/changelog COMMAND_ERROR_IS_FATAL ANY)

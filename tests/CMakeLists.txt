@@ -7,7 +7,9 @@
 #            helpers built of tests/mount/*/*.c in $PACT_TESTS
 #   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
 #   sim      tests/sim: whole ensembles in simulated time: seeds, planted bugs, the checkers themselves
-#   released check-data and check-cli of ../shared/released, if that folder exists
+#   released the programs in PACT_FURTHER_CHECKS
+#   default  what tests/run runs without an option; mount/labels.cmake lists the mount tests among them
+#   timed    the tests with a check that measures time, which tests/run --all runs one at a time
 #   fast     the main paths, for tests/run --fast; the target `fast` builds what they need
 #   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus/NAME, and seeds_*.c make some
 set(sanitizer_environment
@@ -49,7 +51,11 @@ foreach(source ${unit_sources})
                                         pact_state PkgConfig::CMOCKA)
   add_test(NAME unit.${name} COMMAND ${name})
   file(STRINGS ${source} threaded REGEX "pthread_create|client_open|replica_run|embedded_start|ghosts_start|support/(host|client_notes)[.]h")
-  set(labels unit)
+  set(labels unit default)
+  file(STRINGS ${source} is_timed REGEX "assert_timed")
+  if(is_timed)
+    list(APPEND labels timed)
+  endif()
   if(threaded)
     list(APPEND labels threads)
     add_dependencies(threads ${name})
@@ -66,7 +72,7 @@ target_compile_definitions(view_planted PRIVATE PACT_PLANT)
 target_link_libraries(view_planted PRIVATE pact_test_support pact_replica pact_state PkgConfig::CMOCKA)
 foreach(bug RANGE 1 5)
   add_test(NAME unit.view_planted_${bug} COMMAND view_planted ${bug})
-  set_tests_properties(unit.view_planted_${bug} PROPERTIES LABELS unit TIMEOUT 600 WILL_FAIL TRUE)
+  set_tests_properties(unit.view_planted_${bug} PROPERTIES LABELS "unit;default" TIMEOUT 600 WILL_FAIL TRUE)
 endforeach()
 endif()
 
@@ -83,14 +89,14 @@ file(GLOB scenarios CONFIGURE_DEPENDS scenario/*.txt)
 foreach(scenario ${scenarios})
   get_filename_component(name ${scenario} NAME_WE)
   add_test(NAME scenario.${name} COMMAND run_scenarios ${scenario})
-  set_tests_properties(scenario.${name} PROPERTIES LABELS scenario TIMEOUT 60 ENVIRONMENT "${sanitizer_environment}")
+  set_tests_properties(scenario.${name} PROPERTIES LABELS "scenario;default" TIMEOUT 60 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
 file(GLOB rule_scripts CONFIGURE_DEPENDS unit/*.sh unit/*.py)
 foreach(script ${rule_scripts})
   get_filename_component(name ${script} NAME_WE)
   add_test(NAME rules.${name} COMMAND ${script} ${CMAKE_BINARY_DIR})
-  set_tests_properties(rules.${name} PROPERTIES LABELS rules TIMEOUT 300 SKIP_RETURN_CODE 77
+  set_tests_properties(rules.${name} PROPERTIES LABELS "rules;default" TIMEOUT 300 SKIP_RETURN_CODE 77
                        ENVIRONMENT "CC=${CMAKE_C_COMPILER};PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
 
@@ -121,8 +127,8 @@ target_compile_options(posix PRIVATE -Wno-unused-result)
 add_executable(zk_sample mount/zookeeper/import/zk_sample.c)
 target_link_libraries(zk_sample PRIVATE pact_test_support)
 
-# A unit test that fails on demand, for mount/operations/second_try.sh.
-add_executable(timed_sample mount/operations/second_try/timed_sample.c support/timed.c)
+# A unit test that fails on demand, for mount/operations/timed_checks.sh.
+add_executable(timed_sample mount/operations/timed_checks/timed_sample.c)
 target_include_directories(timed_sample PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(timed_sample PRIVATE PkgConfig::CMOCKA)
 
@@ -135,51 +141,51 @@ target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_replica)
 
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
-# What counts milliseconds or takes both processors has them for itself.
-set(alone catchup crash failover fleet netns storm)
-# These count the names that a mount has kept.
-set(counts_kept caches close_to_open mounting versions_reads)
-# Label essential: between them they use most of what the programs can do, so the sanitizers see it. The others they see
-# with --soak.
-set(essential at backup borders crowd missed export fsx fsx_tree subscriptions links locks members metrics one_process open_files
-              posix restore session versions_reads versions_rights versions_sync zookeeper)
+include(mount/labels.cmake)
+set(if_mountable ${CMAKE_CURRENT_SOURCE_DIR}/mount/support/if_mountable)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
   list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without
 endif()
-# Further arguments go into the test's environment.
-function(add_mount_test test script)
-  get_filename_component(name ${script} NAME_WE)
-  add_test(NAME ${test} COMMAND ${script})
-  set_tests_properties(
-    ${test}
-    PROPERTIES LABELS mount TIMEOUT 900 SKIP_RETURN_CODE 77
-               ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment};${ARGN}")
-  if(name IN_LIST essential)
-    set_property(TEST ${test} APPEND PROPERTY LABELS essential)
+# add_script_test(FIRST-LABEL NAME SCRIPT [VARIABLE=VALUE...]): a script gets further labels from mount/labels.cmake, from its
+# lines "# Label: NAME", and from its timed checks.
+function(add_script_test kind name script)
+  file(STRINGS ${script} labels REGEX "^# Label: [a-z]+$")
+  list(TRANSFORM labels REPLACE "# Label: " "")
+  file(STRINGS ${script} is_timed REGEX "(^ *|[|&] )timed [a-z_]+ ")
+  if(is_timed)
+    list(APPEND labels timed)
   endif()
-  # A script with the line "# Label: soak" runs only with --soak.
-  file(STRINGS ${script} is_long REGEX "^# Label: soak$")
-  if(is_long)
-    set_property(TEST ${test} APPEND PROPERTY LABELS soak)
-    set_tests_properties(${test} PROPERTIES TIMEOUT 3600)
+  foreach(label default fast essential unprivileged)
+    if(name IN_LIST ${kind}_${label})
+      list(APPEND labels ${label})
+    endif()
+  endforeach()
+  list(PREPEND labels ${kind})
+  list(JOIN labels "," label_text)
+  if("unprivileged" IN_LIST labels)
+    add_test(NAME ${kind}.${name} COMMAND ${script})
+  else()
+    add_test(NAME ${kind}.${name} COMMAND ${if_mountable} ${script})
   endif()
-  # drop_caches acts on the whole machine, so it must not happen beside a test that counts what a mount has kept.
-  file(STRINGS ${script} uses_caches REGEX drop_caches)
-  if(uses_caches OR name IN_LIST counts_kept)
-    set_tests_properties(${test} PROPERTIES RESOURCE_LOCK kernel_caches)
+  set(environment "PACT_BIN=${CMAKE_BINARY_DIR}" "PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR}" PACT_SANITIZED=${PACT_SANITIZE}
+                  PACT_LABELS=${label_text} ${sanitizer_environment} ${ARGN})
+  set_tests_properties(${kind}.${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
+  if("soak" IN_LIST labels)
+    set_tests_properties(${kind}.${name} PROPERTIES TIMEOUT 3600)
   endif()
-  if(name IN_LIST alone)
-    set_tests_properties(${test} PROPERTIES RUN_SERIAL TRUE)
+  get_filename_component(script_name ${script} NAME_WE)
+  if(script_name IN_LIST ${kind}_alone)
+    set_tests_properties(${kind}.${name} PROPERTIES RUN_SERIAL TRUE)
   endif()
 endfunction()
 # The tests of events run a second time on mounts that may not use file handles. Only the short ones do so without --soak.
 set(short_by_name fanotify ghost_arrivals ghost_border ghost_both ghost_foreign ghost_forgotten ghost_kinds ghost_links ghost_moving missed)
 foreach(script ${mount_scripts})
   get_filename_component(name ${script} NAME_WE)
-  add_mount_test(mount.${name} ${script})
+  add_script_test(mount ${name} ${script})
   if(script MATCHES "/mount/events/|/(fidelity|borders)[.]sh$" AND NOT name MATCHES "^(unprivileged|watch_anew)$")
-    add_mount_test(mount.${name}_by_name ${script} PACT_NO_HANDLES=1)
+    add_script_test(mount ${name}_by_name ${script} PACT_NO_HANDLES=1)
     if(NOT name IN_LIST short_by_name)
       set_property(TEST mount.${name}_by_name APPEND PROPERTY LABELS soak)
     endif()
@@ -190,11 +196,7 @@ file(GLOB legacy_scripts CONFIGURE_DEPENDS legacy/*.sh)
 list(FILTER legacy_scripts EXCLUDE REGEX "/lib[.]sh$")
 foreach(script ${legacy_scripts})
   get_filename_component(name ${script} NAME_WE)
-  add_test(NAME legacy.${name} COMMAND ${script})
-  set_tests_properties(
-    legacy.${name}
-    PROPERTIES LABELS legacy TIMEOUT 900 SKIP_RETURN_CODE 77
-               ENVIRONMENT "PACT_BIN=${CMAKE_BINARY_DIR};PACT_TESTS=${CMAKE_CURRENT_BINARY_DIR};PACT_SANITIZED=${PACT_SANITIZE};${sanitizer_environment}")
+  add_script_test(legacy ${name} ${script})
 endforeach()
 
 # ThreadSanitizer also watches the real programs.
@@ -206,30 +208,37 @@ if(PACT_SANITIZE STREQUAL thread)
   target_sources(pactfs PRIVATE support/seen_close.c mount/files/threads/own_numbers.c)
 endif()
 
-# A checkout may have further checks of the released data and commands beside it. mount.released and mount.released_cli
-# run in any case.
-set(outside ${PROJECT_SOURCE_DIR}/../shared/released)
-if(EXISTS ${outside})
-  foreach(name check-data check-cli)
-    add_test(NAME released.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check ${outside}/${name} ${CMAKE_BINARY_DIR})
-    set_tests_properties(released.${name} PROPERTIES LABELS released TIMEOUT 900)
+# These checks of the released data and commands lie outside the repository. mount.released and mount.released_cli run in any case.
+if(PACT_FURTHER_CHECKS)
+  file(GLOB further_checks CONFIGURE_DEPENDS ${PACT_FURTHER_CHECKS}/check-*)
+  if(NOT further_checks)
+    message(FATAL_ERROR "PACT_FURTHER_CHECKS: there is no ${PACT_FURTHER_CHECKS}/check-*")
+  endif()
+  foreach(program ${further_checks})
+    get_filename_component(name ${program} NAME)
+    add_test(NAME released.${name} COMMAND ${if_mountable} ${CMAKE_CURRENT_SOURCE_DIR}/released/check ${program} ${CMAKE_BINARY_DIR})
+    set_tests_properties(released.${name} PROPERTIES LABELS released TIMEOUT 900 SKIP_RETURN_CODE 77)
   endforeach()
 endif()
-
-# The main paths. Together with sim.few they must stay under 2 minutes on two processors.
-set(fast_files posix fsx one_process closing writeback written_files truncations mapped tmpfile links)
-set(fast_locks locks session)
-set(fast_events ghost_events ghost_kinds close_events)
-set(fast_others members versions_reads grants zookeeper)
-foreach(name ${fast_files} ${fast_locks} ${fast_events} ${fast_others})
-  set_property(TEST mount.${name} APPEND PROPERTY LABELS fast)
-endforeach()
 
 if(PACT_FUZZ)
   add_executable(seeds_jute fuzz/seeds_jute.c)
   target_link_libraries(seeds_jute PRIVATE pact_jute)
   target_link_options(seeds_jute PRIVATE -fsanitize=fuzzer-no-link)
   add_custom_target(fuzzers)
+  # Each fuzzer makes this many runs in about five seconds.
+  set(fuzz_backup_runs 14000)
+  set(fuzz_codec_runs 350000)
+  set(fuzz_frame_runs 8000)
+  set(fuzz_jute_runs 160000)
+  set(fuzz_log_runs 3000)
+  set(fuzz_peer_runs 5500)
+  set(fuzz_peer_codec_runs 470000)
+  set(fuzz_query_result_runs 90000)
+  set(fuzz_snapshot_runs 3200)
+  set(fuzz_tar_runs 3600)
+  set(fuzz_view_runs 700)
+  set(fuzz_zk_files_runs 60000)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/fuzz_*.c)
   foreach(source ${fuzz_sources})
     get_filename_component(name ${source} NAME_WE)
@@ -237,15 +246,11 @@ if(PACT_FUZZ)
     target_link_libraries(${name} PRIVATE pact_test_support pact_client pact_replica pact_store pact_net pact_zk pact_state)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     add_dependencies(fuzzers ${name})
-    set(found ${CMAKE_CURRENT_BINARY_DIR}/found/${name})
-    file(MAKE_DIRECTORY ${found})
-    set(seeds ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${name})
-    if(NOT EXISTS ${seeds})
-      set(seeds)
+    if(NOT ${name}_runs)
+      message(FATAL_ERROR "tests/CMakeLists.txt must set ${name}_runs")
     endif()
-    add_test(NAME fuzz.${name} COMMAND ${name} -max_total_time=${PACT_FUZZ_SECONDS} -print_final_stats=1
-                                       -artifact_prefix=${found}- ${found} ${seeds})
-    math(EXPR fuzz_timeout "${PACT_FUZZ_SECONDS} + 600")
+    add_test(NAME fuzz.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/run $<TARGET_FILE:${name}> ${${name}_runs} ${PACT_FUZZ_SECONDS})
+    math(EXPR fuzz_timeout "0${PACT_FUZZ_SECONDS} + 600")
     set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${fuzz_timeout}
                                                  ENVIRONMENT "${sanitizer_environment}")
   endforeach()

@@ -10,10 +10,12 @@
 #include <unistd.h>
 
 #include "tests/sim/faults.h"
+#include "tests/support/seed.h"
 
 static const char usage[] =
-    "sim --seed N | --seeds FROM:COUNT | --fresh COUNT  [OPTION]...\n"
+    "sim --seed N | --seeds FROM:COUNT | --count COUNT | --fresh COUNT  [OPTION]...\n"
     "Runs whole clusters in simulated time, each from one seed. Ends with 1, and the seed, at a violation.\n"
+    "--count derives its seeds from PACT_SEED, and --fresh from the clock.\n"
     "The seed chooses what no option sets.\n"
     "  --replicas 3|5|7\n"
     "  --liveness      the faults end halfway, and then all must go on; every fifth seed of a range has this\n"
@@ -149,8 +151,9 @@ static bool parse_option(struct run *run, int option)
         return true;
     case 'S':
         return parse_range(run, optarg);
-    case 'f': /* other seeds each time */
-        run->from = (uint64_t)time(NULL) * 1000;
+    case 'C':
+    case 'f':
+        run->from = (option == 'f' ? (uint64_t)time(NULL) : first_seed()) * 1000;
         run->count = strtoull(optarg, NULL, 10);
         return run->count > 0;
     case 'r':
@@ -203,15 +206,26 @@ static bool parse_option(struct run *run, int option)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
-        {"no-files", no_argument, NULL, 'n'},       {"trace", no_argument, NULL, 't'},
-        {"small-disks", no_argument, NULL, 'D'},    {NULL, 0, NULL, 0}};
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},
+        {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},
+        {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},
+        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},
+        {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},
+        {"regions", no_argument, NULL, 'R'},
+        {"no-files", no_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},
+        {"small-disks", no_argument, NULL, 'D'},
+        {"count", required_argument, NULL, 'C'},
+        {NULL, 0, NULL, 0},
+    };
     struct run run = {.options.files = true, .jobs = 1};
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1)

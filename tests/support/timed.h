@@ -3,11 +3,16 @@
 #define PACT_TEST_TIMED_H
 
 #include <stdbool.h>
+#include <stdlib.h>
 
-/* Works like assert_true, but the test goes on after a failure, and the program fails when it exits. If nothing else
- * has failed by then, its last line says so, and tests/run may run it again. Call it from the main thread. */
-#define assert_timed(condition) timed_check((condition), #condition, __FILE__, __LINE__)
+/* tests/run sets PACT_TIMED only while no other test runs. */
+static inline bool times_are_judged(void)
+{
+    const char *timed = getenv("PACT_TIMED");
+    return timed && *timed;
+}
 
-void timed_check(bool holds, const char *condition, const char *file, int line);
+/* Works like cmocka's assert_true if PACT_TIMED is set. Otherwise the condition may be false. */
+#define assert_timed(condition) assert_true((condition) || !times_are_judged())
 
 #endif

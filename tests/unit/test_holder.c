@@ -27,6 +27,8 @@ static const struct client_identity session = {.session = 77, .cluster = {0xff}}
 static int begin(void **unused)
 {
     (void)unused;
+    if (getpgid(0) == 0) /* A group whose leader is outside this pid namespace has no number here. */
+        setpgid(0, 0);
     for (size_t i = 0; i < CHILDREN; i++) {
         children[i] = fork();
         if (!children[i])

@@ -318,8 +318,13 @@ static void all_addresses_include_ipv4_whatever_the_sysctl_says(void **state)
     assert_int_equal(write(sysctl, "1", 1), 1);
     close(sysctl);
     int fd = new_socket();
-    assert_int_equal(ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){.ifr_name = "lo", .ifr_flags = IFF_UP}), 0);
+    const int error = ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){.ifr_name = "lo", .ifr_flags = IFF_UP}) ? errno : 0;
     close(fd);
+    if (error == EPERM) {
+        print_message("no loopback device without CAP_NET_ADMIN\n");
+        skip();
+    }
+    assert_int_equal(error, 0);
     open_at("[::]:0");
     fd = join();
     deliver(fd, 4);

@@ -71,7 +71,7 @@ one_round() {
     "$PACT_TESTS/crash_writer" "$mnt/$kind/$round" "$WORK/logs" $writers $away &
     load=$!
     writers_advance 15
-    sleep "0.$(printf '%03d' $((RANDOM % 300)))" # any moment will do
+    pause $((RANDOM % 300)) # any moment will do
     "kill_$kind"
     usable_since "$restarted"
     writers_advance 15

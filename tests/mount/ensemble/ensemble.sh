@@ -221,9 +221,9 @@ peer_port() { tr , '\n' <<<"$right" | sed -nE "s/^$1=.*:([0-9]+):[0-9]+$/\1/p"; 
 stranger="turned away at the port for replicas"
 # Anything; and nanomsg's greeting of a sender with a message of 256 bytes. It is logged once a second.
 garbage() {
-    head -c 100000 /dev/urandom >"/dev/tcp/127.0.0.1/$(peer_port "$l")"
+    noise 100000 >"/dev/tcp/127.0.0.1/$(peer_port "$l")"
     exec 9<>"/dev/tcp/127.0.0.1/$(peer_port "$l")"
-    { printf '\0SP\0\0\120\0\0\0\0\0\0\0\0\1\0' && head -c 256 /dev/urandom; } >&9
+    { printf '\0SP\0\0\120\0\0\0\0\0\0\0\0\1\0' && noise 256; } >&9
     head -c 8 <&9
     logged "$l" "$stranger"
 }

@@ -74,7 +74,7 @@ rounds() {
         settle
         leader=$(leader) || fail "nobody leads"
         pid=${REPLICA_PIDS[$leader]} other=$(mnt $((leader % 3 + 1)))
-        sleep "0.$(printf '%03d' $((RANDOM % 300)))" # any moment will do
+        pause $((RANDOM % 300)) # any moment will do
         began=$(now_ms)
         kill -"$signal" "$pid"
         first_write "$(mnt "$leader")" "$signal-$round-own" "$began" >>"$WORK/$signal-own" &

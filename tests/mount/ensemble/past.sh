@@ -63,7 +63,7 @@ check "and leaves no file" test ! -e "$WORK/x.tar" -a ! -e "$WORK/x.tar.partial"
 stop_pactd
 start_pactd
 check "it works after a start" test "$(at "$now" mark)" = before
-for snapshot in $(snapshots); do head -c 64 /dev/urandom | dd of="$snapshot" bs=1 seek=4096 conv=notrunc status=none; done
+for snapshot in $(snapshots); do noise 64 | dd of="$snapshot" bs=1 seek=4096 conv=notrunc status=none; done
 check "a damaged snapshot is not taken for a past that is gone" refused 'cannot be read' 1 --at "$now" /app "$WORK/x.tar"
 check "also once it is known to be damaged" refused 'cannot be read' 1 --at "$now" /app "$WORK/x.tar"
 for snapshot in $(snapshots); do dd if=/dev/zero of="$snapshot" bs=16 count=1 conv=notrunc status=none; done

@@ -1,6 +1,6 @@
 #!/bin/bash
 # From the first released programs to these, one host after the other, while mounts write: the ensemble's replicas first, then
-# the hosts that mount. upgrade_views.sh and upgrade_last.sh run the same from later releases, whose mounts have views.
+# the hosts that mount. upgrade_{views,third,last}.sh run the same from later releases, whose mounts have views.
 # Mounts a and b are old, and mount c is new from the start. At each step all three add to one counter under its lock.
 # The replicas are replaced in the order follower, leader, follower, and a new one leads an old one as well as the reverse.
 # Every write that was acknowledged must be on every replica, once and in order.

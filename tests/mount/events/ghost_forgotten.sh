@@ -42,8 +42,7 @@ names() { value_of "$B/.pact/session" names && echo "$VALUE"; }
 quiet() { waits_in "$WATCHER" poll; }
 # The mount unsubscribes when it is idle. A sync after that waits for the replica's answer.
 forget() {
-    echo 2 >/proc/sys/vm/drop_caches
-    echo 2 >/proc/sys/vm/drop_caches
+    forget_names
     sync "$B"
     sync "$B"
 }

@@ -219,11 +219,10 @@ rm -r "$A/b/back" "$A/unknown"
 told "gone" "1 DELETE back"
 
 # The kernel has dropped a directory's name from its cache; the watch keeps the directory.
-sync
-echo 2 >/proc/sys/vm/drop_caches
+forget_names
 mkdir "$A/a/dropped"
 told "after dropping the caches" "0 CREATE,ISDIR dropped"
-echo 2 >/proc/sys/vm/drop_caches
+forget_names
 echo 44 >"$A/a/g"
 told "the same with a file's: its directory's watch hears of its data" "
     0 OPEN g

@@ -30,8 +30,7 @@ survives() { # COMMAND...: takes the name "other" away
     kill -CONT "$PACTD_PID"
     wait "$chmod"
     announced
-    echo 2 >/proc/sys/vm/drop_caches # Newer kernels look at the count only when they drop the last name.
-    echo 2 >/proc/sys/vm/drop_caches
+    forget_names # Newer kernels look at the count only when they drop the last name.
     end_watch
     ! grep DELETE_SELF "$WORK/events"
 }

@@ -79,7 +79,9 @@ calm() {
     ((median_us <= 3 * before_us + 2000))
 }
 until calm; do
-    (($(now_ms) - begun < calm_ms)) || timed fail "after $calm_ms ms a change is told after $median_us µs; before the storm $before_us"
+    (($(now_ms) - begun < calm_ms)) && continue
+    timed fail "after $calm_ms ms a change is told after $median_us µs; before the storm $before_us"
+    break
 done
 calm_after=$(($(now_ms) - begun))
 announced

@@ -85,7 +85,7 @@ check "all gone" test ! -e "$B/other/er"
 echo "# and while the kernel forgets them"
 forget() {
     until [[ -e $WORK/forgot ]]; do
-        echo 2 >/proc/sys/vm/drop_caches
+        forget_names
     done
 }
 away=$B/$(printf 'way/../%.0s' {1..500})
@@ -234,7 +234,7 @@ for i in range(rounds):
     if way == "truncate": os.truncate(path, length); size = length
     mtime = look(path, way, {"none": False, "fallocate": grown}.get(way, True))
     level((b, a)[on])
-    look(paths[1 - on], way + " elsewhere")' "$A" "$B" "$rounds" 1 "$ways"
+    look(paths[1 - on], way + " elsewhere")' "$A" "$B" "$rounds" "$PACT_SEED" "$ways"
 
 # Who has seen another host's version sees its size, also where the last one was written here.
 check "written here, looked at, and written elsewhere" python3 -c 'import os, sys
@@ -288,7 +288,7 @@ show dir-a disturb "$A"
 echo "# while local calls change names in the same directory"
 show dir-b disturb "$B"
 echo "# while the kernel forgets names and inodes"
-drop() { while [[ ! -e $WORK/until ]]; do echo 2 >/proc/sys/vm/drop_caches; done; }
+drop() { while [[ ! -e $WORK/until ]]; do forget_names; done; }
 show dir-c drop
 
 echo "# with consistency=linearizable nothing is kept"

@@ -20,9 +20,9 @@ crowd() { # DIRECTORY FIRST-SEED
 }
 agree() { sync "$WORK/a" "$WORK/b" && diff -r "$WORK/a" "$WORK/b"; }
 
-check "all calls return" crowd plain 0
+check "all calls return" crowd plain $((2 * PACT_SEED - 2))
 if needs shared_mappings; then
-    check "also with mappings" crowd mapped 1
+    check "also with mappings" crowd mapped $((2 * PACT_SEED - 1))
 fi
 check "both hosts show the same files" eventually agree
 

@@ -9,7 +9,7 @@
 # close, for one more follows each commit, and the rename of a name with a token to the true one (ghost_kinds.sh has these
 # two). The same event twice in a row counts once.
 #
-# Each run takes every third change, from a random one on; PACT_SOAK takes all.
+# In the root and 120 levels below it, only PACT_SOAK takes all changes.
 # CASES=PATTERN: only those; VERBOSE=1: prints what the watches on A were told.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -208,12 +208,12 @@ mkdir -p "$A$deep" "$A/in"
 grep -vE '^(#|$|\?)' "$expected" | sort >"$WORK/expected"
 sed -n 's/^? //p' "$expected" >"$WORK/possible"
 few='create .*|.* of the directory itself|write over|append|rename a .*|rename to .*|exchange files|remove a .*'
-third=$((RANDOM % 3)) given=${PACT_SOAK:-}${CASES:-}
+given=${PACT_SOAK:-}${CASES:-}
 # a_third PATTERN: of the changes whose names match, as a pattern
-a_third() { changes | sed 's/ *|.*//' | awk -v third=$third 'NR % 3 == third' | grep -xE "$1" | paste -sd '|'; }
+a_third() { changes | sed 's/ *|.*//' | awk -v third=$((PACT_SEED % 3)) 'NR % 3 == third' | grep -xE "$1" | paste -sd '|'; }
 for place in /in '' "$deep"; do
     # Below and above everything is the same but for the path: a few changes will do there.
-    [[ $given ]] || CASES=$(a_third "$([[ $place == /in ]] && echo '.*' || echo "$few")")
+    [[ $given || $place == /in ]] || CASES=$(a_third "$few")
     [[ ! ${CASES:-} ]] || grep -E "^($CASES):" "$WORK/expected" | sort -o "$WORK/expected"
     count=0
     : >"$WORK/differences"

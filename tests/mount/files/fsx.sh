@@ -2,7 +2,7 @@
 # Random calls of four processes on two hosts obey the rules for open files, as a third host sees them. The model of the
 # rules is fsx/model.py, and the calls are in fsx/hosts.py.
 #
-# SEEDS="N …" plays those sequences again, and COUNT=N plays so many fresh ones. WITHOUT="NAME …" leaves calls out.
+# SEEDS="N …" plays those sequences again, and COUNT=N plays so many from PACT_SEED on. WITHOUT="NAME …" leaves calls out.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/files/fsx/fsx.common

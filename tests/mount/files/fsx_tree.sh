@@ -9,14 +9,14 @@
 # The seeds of OPEN_SEEDS have consistency=open on both mounts. Their first mount also has cache=FILE: it starts from that file,
 # and at the end the file must equal the tree.
 #
-# Each run has fresh seeds, and prints them first.
+# The test prints its seeds first.
 # SEEDS="N …" and OPEN_SEEDS="N …" play those again, COUNT=N so many operations of each.
 # WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
-count=${COUNT:-$(repeated 15000)} first=$((SRANDOM % 100000000))
-seeds=$(seq -s ' ' $first $((first + $(limit 9 1)))) open_seeds=$(seq -s ' ' $((first + 10)) $((first + $(limit 13 10))))
+count=${COUNT:-$(repeated 15000)} first=$PACT_SEED
+seeds=$(seq -s ' ' "$first" $((first + $(limit 9 1)))) open_seeds=$(seq -s ' ' $((first + 10)) $((first + $(limit 13 10))))
 [[ ! ${SEEDS:-}${OPEN_SEEDS:-} ]] || seeds=${SEEDS:-} open_seeds=${OPEN_SEEDS:-}
 echo "# SEEDS='$seeds' OPEN_SEEDS='$open_seeds'"
 full=$WORK/full home=$WORK/home team=$WORK/home/team KEYS=$WORK/keys

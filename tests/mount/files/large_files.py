@@ -17,7 +17,7 @@ from os import O_APPEND, O_CREAT, O_RDWR, O_TMPFILE, O_TRUNC, O_WRONLY
 CASE, HERE, THERE = sys.argv[1:4]
 PATH = HERE + '/' + CASE
 MIB = 1 << 20
-chance = random.Random(1)
+chance = random.Random(int(os.environ['PACT_SEED']))
 
 
 def content(path):

@@ -2,7 +2,7 @@
 # Random calls of one process and its children, on several descriptors and names, give the results of tmpfs. Another
 # mount then shows the same files. The calls are in fsx/one_process.py.
 #
-# SEEDS="N …" plays those sequences again, and COUNT=N plays so many fresh ones. COMMITS="TIME …" chooses the commit
+# SEEDS="N …" plays those sequences again, and COUNT=N plays so many from PACT_SEED on. COMMITS="TIME …" chooses the commit
 # intervals. WITHOUT="NAME …" leaves calls out.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

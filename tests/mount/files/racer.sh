@@ -38,7 +38,7 @@ for ((kill = 1; kill <= kills; kill++)); do
     all_race || fail "a racer has ended: $(said)"
     kill_replica "$l"
     eventually leader_now || fail "nobody leads after a kill"
-    sleep "0.$(printf '%03d' $((RANDOM % 500)))"
+    pause $((RANDOM % 500))
     start_replica "$l"
     eventually all_follow || fail "replica $l does not come back"
 done 2>/dev/null
@@ -71,7 +71,7 @@ done
 check "the mounts show the same $(grep -c '|' "$WORK/seen-1") nodes" \
     eval 'diff "$WORK"/seen-{1,2} && diff "$WORK"/seen-{1,3}'
 check "and say the same if the kernel has to ask again" eval '
-    sync && echo 2 >/proc/sys/vm/drop_caches
+    forget_names
     for i in 1 2 3; do (seen $i) | diff "$WORK/seen-1" - || exit 1; done'
 eventually same_digests || fail "the replicas differ: $(for i in 1 2 3; do digest_of $i; done)"
 pass "the replicas have the same state: $(digest_of 1)"

@@ -48,8 +48,8 @@ end_watch
 echo "# letting go"
 for i in {1..300}; do cat "$B/busy/1/$i"; done >"$WORK/read"
 check "what was read is here" test "$(here "$B")" -gt 300
-forgotten() { # A directory that was used recently survives the first round of eviction.
-    echo 2 >/proc/sys/vm/drop_caches
+forgotten() {
+    forget_names
     few 100
 }
 check "until the kernel has no use for it" eventually forgotten

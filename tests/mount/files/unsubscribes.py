@@ -8,6 +8,7 @@ import errno
 import itertools
 import os
 import struct
+import subprocess
 import sys
 import tempfile
 import threading
@@ -69,10 +70,7 @@ def follow(file, clock):
 
 
 def forget():
-    """Each pass makes the kernel forget one more level of a path."""
-    for _ in range(3):
-        with open('/proc/sys/vm/drop_caches', 'w', encoding='ascii') as control:
-            control.write('2')
+    subprocess.run([os.environ['PACT_TESTS'] + '/forget_names', os.path.dirname(FAR)], check=True)
 
 
 def by_path():

@@ -243,10 +243,11 @@ check "guarded by fcntl: exact" count fcntl
 check "and nothing is left" eventually clean
 
 echo "# who comes and goes in every way"
-come_and_go() {
-    local mnt i
+come_and_go() { # SEED
+    local mnt i names=(a b c)
+    RANDOM=$1
     for ((i = $(repeated 100); i > 0; i--)); do
-        mnt=$WORK/$(cut -c $((RANDOM % 3 + 1)) <<<abc)
+        mnt=$WORK/${names[RANDOM % 3]}
         case $((RANDOM % 5)) in
         0) timeout -s KILL 0.0$((RANDOM % 9 + 1)) flock "$mnt/l" sleep 0.01 ;;
         1) flock -w 0.0$((RANDOM % 9 + 1)) "$mnt/l" true ;;
@@ -258,7 +259,7 @@ come_and_go() {
 } </dev/null >/dev/null 2>&1
 guests=()
 for i in {1..8}; do
-    come_and_go &
+    come_and_go $((PACT_SEED + i)) &
     guests+=($!)
 done
 wait "${guests[@]}"

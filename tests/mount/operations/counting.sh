@@ -37,7 +37,7 @@ MORE_TESTS='add_test(absent /absent)' run_small "$reports/suite.xml"
 closes_with "a test that cannot be started fails" $'FAILED: absent (suite)\n0 passed, 1 failed, 0 skipped\nstatus 1'
 
 echo "# the count"
-MORE_TESTS="add_test(unit $PACT_TESTS/timed_sample skip)" run_small "$reports/suite.xml" \
+MORE_TESTS="add_test(unit \"$PACT_TESTS/timed_sample\" skip)" run_small "$reports/suite.xml" \
     "$passing" 'skip "no moon"' 'installed no-such-program || skip' "leave_out 'no sun'; $passing"
 closes_with "skipped tests and parts are listed with their reasons" 'left out of t4 (suite): no sun
 left out of unit (suite): the case test_both_kinds
@@ -47,10 +47,14 @@ SKIPPED: t3 (suite): no-such-program is not installed
 run_small "$reports/suite.xml" "$passing"
 closes_with "a failed step counts" $'FAILED: format\n1 passed, 1 failed, 0 skipped\nstatus 1' format
 closes_with "so does a suite that fails outside its tests" $'FAILED: suite tests\n1 passed, 1 failed, 0 skipped\nstatus 1' 'suite tests'
-run_small "$reports/other.xml" 'timed fail late' 'timed fail late' "$passing"
-run_small "$reports/other.again.xml" "$passing" 'timed fail late'
-closes_with "suites add up, and a second try replaces the first" 'passed when run again, alone: t1 (other)
+run_small "$reports/other.xml" "$passing" 'fail wrong' 'skip "no moon"' 'skip "no moon"'
+closes_with "suites add up, and tests that are skipped for one reason share a line" 'SKIPPED: 2 tests: no moon
 FAILED: t2 (other)
-3 passed, 1 failed, 0 skipped
+2 passed, 1 failed, 2 skipped
 status 1' 'other tests'
+
+echo "# the seed"
+choices() { PACT_SEED=$1 run_small "$reports/suite.xml" "echo \$RANDOM \$(noise 9 | cksum) >$WORK/choices; $passing" && cat "$WORK/choices"; }
+check "one seed gives the same choices" test "$(choices 5)" == "$(choices 5)"
+check "another seed gives other choices" test "$(choices 5)" != "$(choices 6)"
 finish

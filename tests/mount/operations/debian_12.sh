@@ -1,5 +1,5 @@
 #!/bin/bash
-# On a minimal Debian 12, the quickstart leads to a live mount, and its package works on a second such system.
+# On a minimal Debian 12, the quickstart and the default tests pass, and the package works on a second such system.
 # Label: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -83,7 +83,7 @@ setpriv --pdeathsig KILL "${qemu[@]}" -accel $accelerator -serial "file:$WORK/co
     -fsdev local,id=files,path=/,security_model=none,readonly=on,multidevs=remap \
     -device virtio-9p-pci,fsdev=files,mount_tag=machine -device virtio-rng-pci \
     -append "console=ttyS0 quiet panic=-1 mitigations=off norandmaps SCRIPT=$here/debian_kernel.sh PACT_BIN=$PACT_BIN \
-KERNEL=$WORK/kernel CHOSEN=$pattern" </dev/null >"$WORK/qemu.log" 2>&1 &
+KERNEL=$WORK/kernel CI=true PACT_SEED=$PACT_SEED CHOSEN=$pattern" </dev/null >"$WORK/qemu.log" 2>&1 &
 machine=$!
 tail -f --pid=$machine "$WORK/console" | tr -d '\r' | sed -un '/^boots/,$s/^/    /p'
 wait $machine

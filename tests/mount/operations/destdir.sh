@@ -8,6 +8,7 @@ stage=$WORK/stage prefix=$WORK/prefix
 # Installing writes into the build directory, as making a package does.
 check "it is installed" flock "$PACT_BIN" env DESTDIR="$stage" cmake --install "$PACT_BIN" --prefix "$prefix"
 check "not at the prefix itself" test ! -e "$prefix"
+check "the release notes are installed" test -s "$stage$prefix/share/doc/pactfs/RELEASES.md"
 check "the unit names the prefix" grep -q "^ExecStart=$prefix/bin/pactd " "$stage$prefix/lib/systemd/system/pactd.service"
 check "no text names the stage or the sources" not grep -rIlF -e "$stage" -e "$(realpath "$(dirname "$0")/../../..")/" "$stage"
 mv "$stage$prefix" "$prefix"

@@ -7,7 +7,7 @@ if [[ -z ${EXAMPLES_INSIDE:-} ]]; then
     EXAMPLES_INSIDE=1 exec unshare --mount --propagation private --net --pid --fork --kill-child --mount-proc "$0"
 fi
 cd "$(dirname "$0")/../../.." || exit 1
-ip link set lo up
+tests/mount/support/loopback_up || exit
 work=$(mktemp -d)
 trap 'cd / && { umount -l "$work"/* 2>/dev/null; rm -rf "$work"; }' EXIT
 export PACT_DATA="$work/its data"
@@ -123,7 +123,7 @@ refuses 1 examples/quickstart --stop "$work/a"
 unshare --mount --pid --fork --kill-child --mount-proc sleep infinity &
 container=$!
 eventually pgrep -P "$container"
-inside() { nsenter --mount --pid --target "$(pgrep -P "$container")" timeout 60 "$@"; }
+inside() { nsenter --mount --pid --root --wd --target "$(pgrep -P "$container")" timeout 60 "$@"; }
 check "a mount in a container" inside "$PACT_BIN/pactfs" "embedded:$PACT_DATA" "$work/a"
 check "quickstart --stop ends there as well" inside "$quickstart" --stop "$work/a"
 check "though nobody has buried it" inside pgrep -x pactfs

@@ -3,6 +3,7 @@
 # from fstab. The replicas are upgraded one by one (with PACT_SOAK from the first release). Three members become five, a
 # backup is taken, a disk is lost, and a host is replaced by one with another address. All keys are changed, and the
 # backup is restored elsewhere. No acknowledged write is lost or applied twice, and no write takes a second.
+# Label: timed
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 # shellcheck source=tests/mount/support/hosts.common

@@ -31,7 +31,7 @@ if installed systemd-analyze; then
 fi
 inside bash -c 'echo "id = 1
 ensemble = 1=127.0.0.1:7281:7181" >>/etc/pactfs/pactd.conf'
-port=$((21000 + RANDOM % 5000)) SERVERS=''
+port=$((21000 + SRANDOM % 5000)) SERVERS=''
 (exec chroot "$WORK/root" setpriv --reuid pactfs --regid pactfs --clear-groups --no-new-privs --bounding-set=-all \
     pactd --config /etc/pactfs/pactd.conf --ensemble "1=127.0.0.1:$port:$((port + 1))" 2>"$WORK/pactd.log") &
 PACTD_PID=$! SERVERS=127.0.0.1:$((port + 1))

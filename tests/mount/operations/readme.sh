@@ -14,10 +14,12 @@ trap 'cd / && rm -rf "$scratch"' EXIT
 for directory in /mnt /run /var/lib /var/log; do
     mount -t tmpfs none "$directory"
 done
+# The sources can lie below one of those directories.
+[[ -e $root/README.md ]] || mount --mkdir --no-canonicalize --rbind . "$root"
 cp -a /etc "$scratch/etc" # The copy keeps the pages' commands from changing the real /etc.
 rm -rf "$scratch/etc/pactfs"
 mount --bind "$scratch/etc" /etc
-ip link set lo up
+tests/mount/support/loopback_up || exit
 export PATH=$PACT_BIN:$PATH LC_ALL=C
 examples/quickstart >"$scratch/quickstart" 2>&1 || { echo "FAIL: quickstart" && cat "$scratch/quickstart" && exit 1; }
 set +eu
@@ -85,7 +87,7 @@ echo "readme: the keys of an etcd are copied as examples/README.md says"
 
 # Every file in backquotes, and the target of every link, must exist.
 cd "$root" || exit 1
-documents=(README.md {replica,fs,tests,examples}/README.md tests/*/README.md)
+documents=(README.md RELEASES.md {replica,fs,tests,examples}/README.md tests/*/README.md)
 # shellcheck disable=SC2016  # backquotes are meant
 while IFS=: read -r document path; do
     compgen -G "$path" >/dev/null || { echo "FAIL: $document names $path, which is not there" && exit 1; }

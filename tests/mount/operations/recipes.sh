@@ -258,7 +258,7 @@ check "it comes again and is told so" holds "$WORK/coordinator" abort
 echo "# usage"
 for recipe in "$recipes"/*; do
     [[ -f $recipe ]] || continue
-    case ${recipe##*/} in packages | quickstart* | container | *.service | *.md) continue ;; esac
+    case ${recipe##*/} in can-mount | packages | quickstart* | container | *.service | *.md) continue ;; esac
     check "${recipe##*/} without arguments tells its usage" grep -q '^usage: ' <("$recipe" 2>&1)
     check "${recipe##*/} is at most 40 lines" test "$(wc -l <"$recipe")" -le 40
 done

@@ -31,7 +31,7 @@ unpacks() {                                                 # TREE DETAILS COMMA
     rm -rf out && mkdir out && "${@:3}" && is_like "$1" "$2" out
 }
 
-for seed in ${SEEDS:-$(seq 2 "$(limit 30 2)")}; do
+for seed in ${SEEDS:-$(seq $((PACT_SEED + 1)) $((PACT_SEED + $(limit 29 1))))}; do
     echo "# seed $seed"
     t=tree$seed s=short$seed
     { trees grow "$t" "$seed" && trees grow "$s" "$seed" short; } || fail "no trees"

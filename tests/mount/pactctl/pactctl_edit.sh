@@ -33,13 +33,13 @@ edits 0 "echo x >" /dir
 gives "a directory's data" x ctl get /dir
 
 echo "# it cannot be written back"
-edits 1 "$PACT_BIN/pactctl -s $SERVERS set /number 7; echo 8 >" /number
+edits 1 "${PACT_BIN@Q}/pactctl -s $SERVERS set /number 7; echo 8 >" /number
 check "another has changed it" grep -qx 'pactctl: /number: another has changed it meanwhile' "$WORK/out"
 gives "  which stays" 7 ctl get /number
 gives "  and so does the text" 8 kept number
 check "  in the place that is told" grep -qx "pactctl: what you have written is in $(echo "$WORK"/tmp/*/number)" "$WORK/out"
 rm -r "$WORK"/tmp/*
-edits 1 "$PACT_BIN/pactctl -s $SERVERS rm /number; $PACT_BIN/pactctl -s $SERVERS create /number 1; echo 8 >" /number
+edits 1 "${PACT_BIN@Q}/pactctl -s $SERVERS rm /number; ${PACT_BIN@Q}/pactctl -s $SERVERS create /number 1; echo 8 >" /number
 check "another has replaced it" grep -q 'another has removed or replaced it' "$WORK/out"
 gives "  which stays" 1 ctl get /number
 gives "  and so does the text" 8 kept number

@@ -78,7 +78,7 @@ gives "sessions" true jq 'select(.host == "laptop") | .host_verified' < <(on 1 -
 gives "the table of sessions" yes awk '$2 == "laptop" { print $NF }' < <(on 1 sessions)
 gives "log" "laptop true" jq -r 'select(.event == "created") | "\(.host) \(.host_verified)"' < <(on 1 -j log /file)
 check "the log has the join" grep -q ' joined laptop for mount ' <(on 1 log)
-gives "hosts" "client own mount true true 1.0.0 127. /file" row laptop \
+gives "hosts" "client own mount true true $("$PACT_BIN/pactctl" --version | cut -d" " -f2) 127. /file" row laptop \
     '"\(.role) \(.key) \(.principal) \(.full_access) \(.connected) \(.version) \(.address[:4]) \(.locks[])"'
 check "hosts, as text" grep -qE '^laptop +client +own +full +127[.0-9]+ +[.0-9]+ +connected +/file$' <(on 1 hosts)
 gives "a host without a session was last seen" "false true" row "$name" 'select(.key == "own") | "\(.connected) \(.last_seen_ns > 0)"'

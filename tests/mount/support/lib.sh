@@ -17,8 +17,10 @@
 #   worker_of PID                   of a supervisor: who serves the mount, and comes again; what stops a mount for a while stops that
 #   check NAME COMMAND...           counts; prints what the command said if it fails
 #   pass TEXT, fail TEXT            one check by hand; `fail` ends the test
-#   timed check …, timed fail …     marks a check that measures time, which a busy machine can fail. A test in which only such
-#                                   checks fail may be run again (tests/README.md)
+#   timed check …, timed fail …     marks a check that measures time, which a busy machine can fail. Such a check is judged only
+#                                   with PACT_TIMED (tests/README.md); otherwise the test goes on
+#   PACT_SEED, RANDOM, noise BYTES  the run's seed, and numbers and bytes that derive from it; a subshell must seed RANDOM again
+#   forget_names                    makes the kernel forget the unused names and inodes of the test's mounts
 #   waits_in PID FUNCTION           whether a process, or PID/task/TID, sleeps in that function of the kernel
 #   eventually COMMAND...           succeeds within $PATIENCE s: a minute, as the machine may stand still at times
 #   limit STRICT LOOSE              what a time may be at most: STRICT with PACT_SOAK, on a quiet machine; else LOOSE
@@ -36,10 +38,12 @@
 # shellcheck shell=bash
 set -uo pipefail
 : "${PACT_BIN:?PACT_BIN must name the directory of the programs}"
-((EUID == 0)) || { echo "the mount tests need root" && exit 1; }
+export PACT_SEED=${PACT_SEED:-1}
+RANDOM=$PACT_SEED
 # Each test has its mounts for itself: a mount lives as long as any namespace has it, and those of tests that run beside this
-# one would be copied into each namespace that this one makes.
-[[ ${PACT_OWN_NAMESPACE:-} ]] || PACT_OWN_NAMESPACE=1 exec unshare --mount --propagation private bash "$0" "$@"
+# one would be copied into each namespace that this one makes. ctest gives the test's labels in PACT_LABELS.
+[[ ${PACT_OWN_NAMESPACE:-} || ${PACT_LABELS:-} == *unprivileged* ]] ||
+    PACT_OWN_NAMESPACE=1 exec unshare --mount --propagation private bash "$0" "$@"
 export LC_ALL=C.UTF-8 # messages in English, and $'\u…' as UTF-8
 # The programs that packages bring, and no wrappers before them, which may take longer than what they wrap.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
@@ -50,7 +54,7 @@ declare -A MOUNT_PIDS=()
 declare -a REPLICA_PIDS=() CLIENT_PORTS=() NETNS=() WITHIN=()
 ENSEMBLE='' KEYS=''
 CHECKS=0 FAILURES=0 PORT=0
-TIMED='' CONCLUDED='' LEFT_OUT=''
+UNJUDGED='' CONCLUDED='' LEFT_OUT=''
 declare -A LOG_FILES=()
 
 # The supervisor replaces a worker that has crashed, so the checks of a test may not notice the crash.
@@ -61,19 +65,19 @@ note_crashes() { # LOG...
         [[ -f $log && -s $log ]] || continue
         report=$(grep -aE -m 1 -A 60 "(ERROR|WARNING|FATAL): [A-Za-z]+Sanitizer|runtime error:|Assertion .* failed|worker was ended by SIG($signals)" "$log") ||
             continue
-        not_ok '' "${log##*/} reports a crash"
+        not_ok "${log##*/} reports a crash"
         echo "#   ${report//$'\n'/$'\n'#   }"
     done
 }
 
 # Without this, `not misspelled` would pass.
 command_not_found_handle() {
-    not_ok '' "there is no command $1" >&2
+    not_ok "there is no command $1" >&2
     return 127
 }
 
 cleanup() {
-    local pid mnt log failures=''
+    local pid mnt log failed=''
     cd /
     for mnt in "${!MOUNT_PIDS[@]}"; do
         umount -l "$mnt" 2>/dev/null
@@ -85,11 +89,10 @@ cleanup() {
     grep -lsF "mountpoint $WORK/" /run/pactfs/* | xargs -r rm # what killed mounts would tell their like
     for log in "$WORK"/*.log; do LOG_FILES[$log]=1; done
     note_crashes "${!LOG_FILES[@]}"
-    [[ $CONCLUDED ]] || not_ok '' "the test has ended before its last line"
-    [[ ! -e $WORK/.failures ]] || failures=$(sort -u "$WORK/.failures")
+    [[ $CONCLUDED ]] || not_ok "the test has ended before its last line"
+    [[ ! -e $WORK/.failures ]] || failed=1
     if [[ ${PACT_KEEP:-} ]]; then echo "# kept: $WORK"; else rm -rf --one-file-system "$WORK"; fi
-    [[ $failures != timed ]] || echo "# only timed checks have failed" # tests/may_run_again looks for this last line
-    [[ ! $failures ]] || exit 1
+    [[ ! $failed ]] || exit 1
 }
 trap cleanup EXIT
 
@@ -106,35 +109,43 @@ pass() {
 }
 
 # Failures are noted in a file, so that those of subshells count as well.
-not_ok() { # MARK TEXT
-    echo "${1:-plain}" >>"$WORK/.failures"
-    echo "not ok $CHECKS - $2${1:+ ($1)}"
+not_ok() { # TEXT
+    echo "$1" >>"$WORK/.failures"
+    echo "not ok $CHECKS - $1"
 }
 
-timed() { TIMED=timed "$@"; }
+timed() {
+    [[ ${PACT_LABELS:-timed} == *timed* ]] || fail 'a test with a timed check needs the line "# Label: timed"'
+    if [[ ${PACT_TIMED:-} ]]; then "$@"; else UNJUDGED=1 "$@"; fi
+}
 
 fail() {
-    CHECKS=$((CHECKS + 1)) CONCLUDED=1
-    not_ok "$TIMED" "$*"
+    CHECKS=$((CHECKS + 1))
+    [[ ! $UNJUDGED ]] || { echo "ok $CHECKS - $* # SKIP late, but not judged" && return; }
+    CONCLUDED=1
+    not_ok "$*"
     logs
     exit 1
 }
 
 check() {
-    local name=$1 mark=$TIMED TIMED='' # The mark does not extend to checks within the command.
+    local name=$1 unjudged=$UNJUDGED UNJUDGED='' # The mark does not extend to checks within the command.
     shift
     CHECKS=$((CHECKS + 1))
     if "$@" >"$WORK/said" 2>&1; then
         echo "ok $CHECKS - $name"
         return 0
     fi
+    [[ ! $unjudged ]] || { echo "ok $CHECKS - $name # SKIP late, but not judged" && return; }
     FAILURES=$((FAILURES + 1))
-    not_ok "$mark" "$name"
+    not_ok "$name"
     sed 's/^/#   /' "$WORK/said" | head -20
     return 1
 }
 
 not() { ! "$@"; }
+
+noise() { python3 -c "import random, sys; sys.stdout.buffer.write(random.Random($PACT_SEED).randbytes($1))"; }
 
 limit() {
     if [[ ${PACT_SOAK:-} ]]; then echo "$1"; else echo "$2"; fi
@@ -236,12 +247,12 @@ stop_pactd() {
 # --- an ensemble ---
 
 # So many ports in a row that nobody listens on, below those that connections are given. A test gets none twice: its servers
-# may be down just now.
+# may be down just now. The seed must not choose the ports, because the tests beside this one have the same seed.
 free_ports() { # COUNT
     local base used
     touch "$WORK/.ports"
     used=$(ss -Htan | awk '{ print $4 }' | sed 's/.*://' | sort -u - "$WORK/.ports")
-    until base=$((10000 + RANDOM % 20000)) && ! grep -qxFf <(seq "$base" $((base + $1 - 1))) <<<"$used"; do :; done
+    until base=$((10000 + SRANDOM % 20000)) && ! grep -qxFf <(seq "$base" $((base + $1 - 1))) <<<"$used"; do :; done
     seq "$base" $((base + $1 - 1)) >>"$WORK/.ports"
     echo "$base"
 }
@@ -389,6 +400,8 @@ start_embedded() {
     shift
     mount_at "$mnt" "embedded:$DATA" "$@"
 }
+
+forget_names() { "$PACT_TESTS/forget_names" "${!MOUNT_PIDS[@]}" || fail "the kernel does not forget the names"; }
 
 mount_pid() { echo "${MOUNT_PIDS[$1]}"; }
 worker_of() { pgrep -x -P "$1" pactfs-worker; }

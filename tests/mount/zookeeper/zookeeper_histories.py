@@ -42,6 +42,7 @@ class Asked:
 class Historian:
     def __init__(self, name, ports):
         self.name, self.ports, self.client = name, ports, Client()
+        self.random = random.Random('%s %s' % (os.environ['PACT_SEED'], name))
         self.history, self.created, self.sent, self.moves, self.events, self.turn = [], {}, 0, 0, 0, 0
         self.seen, self.known, self.watched, self.zxid = {}, {}, {}, 0
 
@@ -65,14 +66,14 @@ class Historian:
             self.client.socket = new
 
         try:
-            return self.client.connect(random.choice(self.ports), meanwhile=ask_on_old if old else lambda: None)
+            return self.client.connect(self.random.choice(self.ports), meanwhile=ask_on_old if old else lambda: None)
         finally:
             if old:
                 old.close()
 
     def ask(self, register):
         """One or two requests: [(xid, what)]. What is Asked, the payload of a create, or None."""
-        path, kind = '%s/%d' % (TOP, register), random.choice(['create', 'w', 'w', 's', 'r', 'old', 'old'])
+        path, kind = '%s/%d' % (TOP, register), self.random.choice(['create', 'w', 'w', 's', 'r', 'old', 'old'])
         if kind == 'create':
             return self.create()
         if kind == 's' and register not in self.known:
@@ -131,7 +132,7 @@ class Historian:
         first = self.turn // TURNS * BATCH
         asked = [one for i in range(BATCH) for one in self.ask(first + i)]
         self.history += [what for _, what in asked if isinstance(what, Asked)]
-        heard = random.randrange(len(asked)) if random.random() < 0.2 else len(asked)
+        heard = self.random.randrange(len(asked)) if self.random.random() < 0.2 else len(asked)
         self.hear(asked[:heard])
         return heard == len(asked)
 

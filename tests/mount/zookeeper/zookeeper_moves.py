@@ -4,6 +4,7 @@ Each client sends sequential creates, many at once, with a number of its own in 
 replica, with its session. What was answered must be there; nothing may be there twice; and what one client has asked for
 must be in the order in which it asked, whatever got lost: no request of an older connection comes after one of a newer.
 """
+import os
 import random
 import signal
 import sys
@@ -18,6 +19,7 @@ stop = threading.Event()
 class Mover:
     def __init__(self, name, ports):
         self.name, self.ports, self.sent, self.moves, self.lost = name, ports, 0, 0, 0
+        self.random = random.Random('%s %s' % (os.environ['PACT_SEED'], name))
         self.answered = {}  # maps each request to the name that it created
         self.client = Client()
 
@@ -29,7 +31,7 @@ class Mover:
             payload = '%s %d' % (self.name, self.sent)
             xids[self.client.send(OPS['create'], text('/moves/n-') + text(payload) + OPEN +
                                   number(MODES['sequential']))] = payload
-        heard = random.choice((BATCH, random.randrange(BATCH)))
+        heard = self.random.choice((BATCH, self.random.randrange(BATCH)))
         for xid in sorted(xids)[:heard]:
             error, reply = self.client.reply(xid)
             if error:
@@ -40,7 +42,7 @@ class Mover:
     def run(self):
         while not stop.is_set():
             try:
-                self.lost += self.client.connect(random.choice(self.ports)) == 'expired'
+                self.lost += self.client.connect(self.random.choice(self.ports)) == 'expired'
                 self.moves += 1
                 while self.batch() and not stop.is_set():
                     pass

@@ -66,7 +66,7 @@ def shrink(play, steps, failure):
 
 def search(count, generate, play):
     """generate(chance) returns steps, and play(steps) raises a Failure that lists them. Returns the exit status."""
-    first = random.SystemRandom().randrange(10 ** 9)
+    first = int(os.environ['PACT_SEED'])
     seeds = [int(seed) for seed in os.environ.get('SEEDS', '').split()] or range(first, first + count)
     print(f'{len(seeds)} seeds from {seeds[0]}', flush=True)
     failed = []

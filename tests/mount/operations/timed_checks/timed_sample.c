@@ -1,4 +1,4 @@
-/* A cmocka program for second_try.sh and counting.sh. The arguments "timed" and "plain" each make that kind of check
+/* A cmocka program for timed_checks.sh and counting.sh. The arguments "timed" and "plain" each make that kind of check
  * fail, and "skip" skips the case. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,3 @@
+#!/bin/bash
+# Runs upgrade_released.sh from the third release, so that the state version rises under load.
+FROM_REVISION=2f784614630e exec "$(dirname "$0")/upgrade_released.sh"

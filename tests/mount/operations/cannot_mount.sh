@@ -1,0 +1,39 @@
+#!/bin/bash
+# On a machine that cannot mount, the quickstart stops before it installs or builds, and names the remedy. The tests that mount
+# are skipped there with the same remedy, except in continuous integration.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+# Any user can read this copy. A call of the copy's examples/packages leaves a mark.
+chmod 755 "$WORK"
+(cd "$(dirname "$0")/../../.." && cp --parents examples/{can-mount,quickstart} tests/run tests/mount/support/if_mountable "$WORK")
+cd "$WORK" || exit 1
+chmod -R a+rX examples tests
+printf '#!/bin/sh\ntouch installed; exit 1\n' >examples/packages && chmod +x examples/packages
+unset CI
+
+# shellcheck disable=SC2016  # the inner shell expands it
+without_device() { unshare --mount sh -ec 'mount -t tmpfs none /dev; mknod /dev/null c 1 3; exec "$@"' - "$@"; }
+without_capability() { setpriv --bounding-set=-sys_admin --inh-caps=-sys_admin "$@"; }
+without_root() { setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }
+
+ends_with() { # STATUS PATTERN COMMAND...
+    local said status=0
+    said=$("${@:3}" 2>&1) || status=$?
+    echo "status $status: $said"
+    [[ $status == "$1" && $said =~ $2 ]]
+}
+
+check "this machine runs a test" ends_with 0 '^ran$' tests/mount/support/if_mountable echo ran
+options='--device /dev/fuse --cap-add SYS_ADMIN'
+while read -r machine status words; do
+    check "$machine: the quickstart names the remedy" ends_with "$status" "$words" "$machine" env -u PACT_BIN examples/quickstart
+    check "$machine: a test is skipped" ends_with 77 "^1..0 # skipped: .*$words" "$machine" tests/mount/support/if_mountable true
+    check "$machine: continuous integration fails" ends_with 1 "$words.*0 passed, 1 failed" "$machine" env CI=true tests/run
+done <<END
+without_device 1 no /dev/fuse.*$options
+without_capability 1 CAP_SYS_ADMIN.*$options
+without_root 2 root.*sudo
+END
+check "nothing was installed or built" test ! -e installed -a ! -e build
+finish
