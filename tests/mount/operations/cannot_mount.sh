@@ -25,6 +25,8 @@ ends_with() { # STATUS PATTERN COMMAND...
 }
 
 check "this machine runs a test" ends_with 0 '^ran$' tests/mount/support/if_mountable echo ran
+mkdir bin && ln -s "$(command -v sed)" bin
+check "a machine that still lacks mount(8) is not refused" env PATH="$WORK/bin" examples/can-mount
 options='--device /dev/fuse --cap-add SYS_ADMIN'
 while read -r machine status words; do
     check "$machine: the quickstart names the remedy" ends_with "$status" "$words" "$machine" env -u PACT_BIN examples/quickstart
