@@ -76,6 +76,9 @@ foreach(bug RANGE 1 5)
 endforeach()
 endif()
 
+# Without root, a mount keeps its record in the user's runtime directory, which a container may lack.
+set_property(TEST unit.test_holder APPEND PROPERTY ENVIRONMENT "XDG_RUNTIME_DIR=${CMAKE_CURRENT_BINARY_DIR}")
+
 target_link_libraries(test_tar PRIVATE PkgConfig::ARCHIVE)
 target_link_options(test_slow_entries PRIVATE LINKER:--wrap=state_apply)
 target_link_options(test_resolver PRIVATE LINKER:--wrap=getaddrinfo)
