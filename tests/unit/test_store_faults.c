@@ -80,17 +80,26 @@ static bool work_with_full_disk(uint64_t seed, uint64_t call, uint64_t duration)
     return failed;
 }
 
+enum { POINTS = 3000 };
+
+/* The length of a workload depends on its seed, so a test plays further seeds until it has tried enough points. */
+static bool needs_seed(uint64_t seed, unsigned least, uint64_t points)
+{
+    const uint64_t played = seed - first_seed();
+    return played < TIMES(least) || (points <= TIMES(POINTS) && played < TIMES(4 * least));
+}
+
 static void test_full_at_every_call(void **state)
 {
     (void)state;
     static const uint64_t durations[] = {1, 2, 3, 7, 40};
     uint64_t points = 0;
-    FOR_SEEDS (seed, TIMES(5))
+    for (uint64_t seed = first_seed(); needs_seed(seed, 5, points); seed++)
         for (size_t d = 0; d < sizeof durations / sizeof durations[0]; d++)
             for (uint64_t call = 1; work_with_full_disk(seed, call, durations[d]); call++)
                 points++;
     print_message("the disk was full at %llu points\n", (unsigned long long)points);
-    assert_true(points > TIMES(3000));
+    assert_true(points > TIMES(POINTS));
 }
 
 /* After a final error nothing can be written. */
@@ -139,12 +148,12 @@ static void test_failing_at_every_call(void **state)
 {
     (void)state;
     uint64_t points = 0;
-    FOR_SEEDS (seed, TIMES(10))
+    for (uint64_t seed = first_seed(); needs_seed(seed, 10, points); seed++)
         for (int power_lost = 0; power_lost < 2; power_lost++)
             for (uint64_t call = 1; work_with_failing_disk(seed, call, power_lost); call++)
                 points++;
     print_message("the disk failed at %llu points\n", (unsigned long long)points);
-    assert_true(points > TIMES(3000));
+    assert_true(points > TIMES(POINTS));
 }
 
 /* A disk that is full for good: appending is refused again and again, reading goes on, and nothing piles up. */
