@@ -34,7 +34,7 @@ static int check_write(const struct op_write *write, struct tally *tally)
     tally->edits += write->count;
     for (size_t i = 0; i < write->count; i++) {
         const struct edit *edit = &write->edits[i];
-        if (edit->kind < EDIT_PUT || edit->kind > EDIT_DROP)
+        if (edit->kind < EDIT_PUT || edit->kind > EDIT_REMOVE_HEAD)
             return ERR_CORRUPT;
         if (edit->data.len > LIMIT_DATA_BYTES)
             return ERR_TOO_BIG;

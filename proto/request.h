@@ -166,14 +166,22 @@ enum edit_kind {
     EDIT_PUT = 1,
     EDIT_TRUNCATE = 2,
     EDIT_APPEND = 3,
-    EDIT_DROP = 4 /* Only as the last edit: removes the data and makes it null (op_create.no_data). State version 7. */
+    EDIT_DROP = 4, /* Only as the last edit: removes the data and makes it null (op_create.no_data). State version 7. */
+    EDIT_GROW = 5, /* Adds zeros if the data is shorter than `offset`. State version 15. */
+    /*
+     * Only as the first edit: removes the first `offset` bytes, so that only later appends remain. The edit's data is
+     * what data_head_mark gives for those bytes. The write fails with BASE_CHANGED if the file has been rewritten
+     * since, or begins with other bytes. State version 15.
+     */
+    EDIT_REMOVE_HEAD = 6,
 };
+enum { HEAD_MARK_BYTES = 12 };
 
 /* One step of a write; they are carried out in order on the current data. A hole reads as zeros. */
 struct edit {
     enum edit_kind kind;
-    uint64_t offset;   /* in bytes: the position for PUT, or the new size for TRUNCATE */
-    struct bytes data; /* PUT, APPEND */
+    uint64_t offset;   /* in bytes: the position for PUT, and otherwise a size */
+    struct bytes data; /* PUT, APPEND, REMOVE_HEAD */
 };
 
 /* What the writer does with the file after a write. It affects only the events that watchers get, and not the state.

@@ -250,11 +250,15 @@
 #define LIMIT_INHERITED_S   2u           /* the time to find the processes that inherited a lost lock */
 #define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
-#define LIMIT_LOOKED_FILES  16u   /* descriptors of a process that are looked at to find its last close of a file */
-#define LIMIT_RANKED_FILES  256u  /* and to tell which of its descriptors an fstat(2) is about */
+#define LIMIT_LOOKED_FILES  32u /* descriptors that an ordinary close looks at: the lowest, and those from its own on  \
+                                 */
+#define LIMIT_LOOKED_HEIRS  64u /* descendants that a close looks at; with more, the RELEASE commits an empty file */
 #define LIMIT_LOCKERS       4096u /* processes of which the mount remembers when they last took a lock */
-#define LIMIT_FAMILY        16u   /* a process and the ancestors whose buffered writes it sees */
-#define LIMIT_PASTS         64u   /* past directories that .pact/at shows at once */
+#define LIMIT_FAMILY        128u  /* a process and the ancestors that the mount knows of it */
+#define LIMIT_AUTHORS       16u   /* processes that have written one buffer; with more, no kill drops the buffer */
+#define LIMIT_OLD_BYTES     (256u * MIB) /* old versions that readers keep, each with its full size */
+#define LIMIT_CUT_ATTEMPTS  8u  /* commits of a bare truncation that yield to other hosts before state version 15 */
+#define LIMIT_PASTS         64u /* past directories that .pact/at shows at once */
 #define LIMIT_PAST_BYTES    (64u * MIB) /* their content; a larger directory is refused */
 #define LIMIT_PAST_USERS    16u         /* processes for which a relative time such as -10m is kept fixed */
 #define PAST_KEPT_MS        60000u      /* an earlier state that is unused for this long is dropped */
@@ -263,8 +267,12 @@
 #define DEFAULT_COMMIT_MS   1000u
 #define LIMIT_COMMIT_MIN_MS 100u
 #define LIMIT_COMMIT_MAX_MS 3600000u
-#define CLOSE_HELD_MS       250u /* a close that follows another of its file waits this long for the next write */
-#define UNBORN_WAIT_MS      100u /* calls that depend on a closed file wait this long for its RELEASE */
+#define REWRITE_WAIT_MS     1000u /* other processes wait this long for a rewrite, from its truncation or first write */
+#define QUEUE_WAIT_MS       3000u /* and this long for all rewrites and commits together */
+#define REWRITE_GRACE_MS    100u  /* an announcement waits this long for another process's rewrite by ftruncate(2) */
+#define END_OF_FILE_MS      1000u /* a reader that has been at the end of an old version for this long moves on */
+#define CLOSE_HELD_MS       250u  /* a close that follows another of its file waits this long for the next write */
+#define UNBORN_WAIT_MS      100u  /* calls that depend on a closed file wait this long for its RELEASE */
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
 #define BUSY_POLL_POLL_US   50u /* how long that thread polls after each reply */
 #define BUSY_POLL_WATCH_MS  4u  /* the other threads look this often whether it makes progress */

@@ -24,7 +24,7 @@
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
-    STATE_VERSION = 14,
+    STATE_VERSION = 15,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -65,6 +65,8 @@ enum {
     STATE_VERSION_RESULTS = 14,      /* OP_RESULT */
     STATE_VERSION_CREDENTIALS = 14,  /* hosts and invitations: credential.h */
     STATE_VERSION_LARGE_ENSEMBLE = 14,
+    STATE_VERSION_SPARING_EDITS = 15,  /* EDIT_GROW and EDIT_REMOVE_HEAD */
+    STATE_VERSION_EMPTY_REWRITES = 15, /* node_stat.rewrites also counts the rewrite of an empty file */
 };
 
 struct state;

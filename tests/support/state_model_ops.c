@@ -213,7 +213,7 @@ static void count_rewrite(const struct model *model, struct model_node *node, co
     bool is_emptied = false;
     for (size_t i = 0; i < op->count; i++)
         is_emptied |= op->edits[i].kind == EDIT_TRUNCATE ? op->edits[i].offset == 0 : op->edits[i].kind == EDIT_DROP;
-    node->s.rewrites += model->version >= 14 && is_emptied && node->data.len > 0;
+    node->s.rewrites += is_emptied && model->version >= (node->data.len > 0 ? 14 : 15);
 }
 
 int model_write(struct model *model, const struct op_write *op, struct result *result)

@@ -9,9 +9,9 @@ struct written *const machine = &world.written;
 
 struct actor world_actor_of(int32_t pid)
 {
-    const struct family family = {pid == CHILD ? 2 : pid != UNSEEN, {pid, PARENT}};
-    world.now_ms++;
-    return (struct actor){.family = family, .now_ms = world.now_ms, .wall_ns = (int64_t)world.now_ms};
+    const struct family family = {.count = pid == CHILD ? 2 : pid != UNSEEN, .pids = {pid, PARENT}};
+    machine->now_ms++;
+    return (struct actor){.family = family, .wall_ns = (int64_t)machine->now_ms};
 }
 
 void world_take_outputs(void)
@@ -41,17 +41,27 @@ struct call *world_await(struct call *call)
     return call;
 }
 
+struct written_file *world_open_file(struct file *file)
+{
+    if (!file->written)
+        file->written = written_new_file(machine, file, file->tree);
+    world_tell_tree(file);
+    return file->written;
+}
+
 void world_tell_tree(struct file *file)
 {
-    if (file->written.generation)
-        written_changed(machine, &file->written, file->tree);
+    if (file->written)
+        written_changed(machine, file->written, file->tree);
 }
 
 void world_edit_tree(struct file *file, const struct edit *edits, size_t count)
 {
     struct data *data;
-    for (size_t i = 0; i < count; i++)
-        file->tree.rewrites += edits[i].kind == EDIT_TRUNCATE && !edits[i].offset && file->tree.data && !i;
+    file->tree.rewrites +=
+        count && (edits->kind == EDIT_REMOVE_HEAD || (edits->kind == EDIT_TRUNCATE && !edits->offset));
+    file->tree.mzxid += count > 0;
+    file->tree.wall_ns = (int64_t)++machine->now_ms;
     assert_int_equal(data_edit(file->tree.data, edits, count, &data), ERR_OK);
     data_unref(file->tree.data);
     file->tree.data = data;
@@ -67,7 +77,7 @@ void world_replace_remotely(struct file *file, const char *text)
 void world_make_unborn(struct file *file)
 {
     data_unref(file->tree.data);
-    file->tree = (struct committed){.state = FILE_UNBORN, .counted = true};
+    file->tree = (struct committed){.state = FILE_UNBORN, .counted = true, .mzxid = 1};
 }
 
 bool world_is_in_tree(const struct file *file)
@@ -75,24 +85,29 @@ bool world_is_in_tree(const struct file *file)
     return file->tree.state == FILE_NAMED || file->tree.state == FILE_UNBORN;
 }
 
-static void apply_commit(const struct written_commit *commit)
+static int apply_commit(const struct written_commit *commit)
 {
     struct commit_ops ops;
     commit_ops_build(&ops, commit, 2, 0644, STATE_VERSION);
-    world_edit_tree((struct file *)commit->version->file, ops.write.write.edits, ops.write.write.count);
+    struct file *file = commit->version->file->owner;
+    const struct op_write *write = &ops.write.write;
+    const bool misses = write->base.id && write->base.mzxid != file->tree.mzxid;
+    if (!misses)
+        world_edit_tree(file, write->edits, write->count);
     commit_ops_free(&ops);
+    return misses ? ERR_BASE_CHANGED : ERR_OK;
 }
 
 void world_answer_flight(size_t index, int code)
 {
     struct written_commit commit = world.flights[index];
-    const struct file *file = (const struct file *)commit.version->file;
+    const struct file *file = commit.version->file->owner;
     memmove(&world.flights[index], &world.flights[index + 1], (--world.flight_count - index) * sizeof commit);
     if (code == ERR_OK && world_is_in_tree(file))
-        apply_commit(&commit);
+        code = apply_commit(&commit);
     else if (code == ERR_OK && file->tree.state != FILE_TEXT)
         code = ERR_NO_NODE;
-    written_answered(machine, commit.version, code, world.now_ms);
+    written_answered(machine, commit.version, code);
     stage_clear(&commit.stage);
     world_take_outputs();
 }
@@ -105,22 +120,20 @@ void world_answer(int code)
 
 struct descriptor *world_open_at(struct fd *fd, struct file *file, int32_t pid, unsigned flags)
 {
-    const struct actor actor = world_actor_of(pid);
-    *fd = (struct fd){.descriptor = {.opener = pid,
-                                     .reads = flags & READ,
-                                     .writes = flags & WRITE,
-                                     .unconfirmed = flags & UNCONFIRMED,
-                                     .bookmark = &fd->bookmark}};
-    written_changed(machine, &file->written, file->tree);
-    written_open(machine, &file->written, &fd->descriptor, &actor, flags & CREATE);
+    const struct open_mode mode = {.opener = pid,
+                                   .reads = flags & READ,
+                                   .writes = flags & WRITE,
+                                   .unconfirmed = flags & UNCONFIRMED,
+                                   .creates = flags & CREATE};
+    fd->descriptor = written_open(machine, world_open_file(file), fd, &fd->bookmark, &mode, (struct author){0});
     world_take_outputs();
-    return &fd->descriptor;
+    return fd->descriptor;
 }
 
 void world_close_fd(struct descriptor *descriptor)
 {
-    written_close(machine, descriptor);
-    descriptor->file = NULL;
+    ((struct fd *)descriptor->owner)->descriptor = NULL;
+    written_free_descriptor(machine, descriptor);
     world_take_outputs();
 }
 
@@ -134,7 +147,7 @@ void world_put(struct descriptor *descriptor, int32_t pid, uint64_t offset, cons
 void world_empty(struct descriptor *descriptor, int32_t pid)
 {
     const struct actor actor = world_actor_of(pid);
-    written_empty(machine, descriptor, &actor);
+    written_empty(machine, descriptor, &actor, pid);
     world_take_outputs();
 }
 
@@ -154,6 +167,22 @@ struct call *world_flush(struct descriptor *descriptor)
     return world_await(call);
 }
 
+struct call *world_close_by(struct descriptor *descriptor, int32_t pid, bool killed)
+{
+    struct call *call = world_new_call(true);
+    struct flush flush = {.family = world_actor_of(pid).family};
+    for (enum question asked; (asked = written_flush(machine, descriptor, &flush, &call->waiter));)
+        flush.answers[asked] = answer_if(asked == ASK_KILLED && killed);
+    return world_await(call);
+}
+
+struct call *world_release(struct descriptor *descriptor)
+{
+    struct call *call = world_new_call(true);
+    (void)written_release(machine, descriptor, descriptor->locks, &call->waiter);
+    return world_await(call);
+}
+
 struct call *world_announce(int32_t pid, struct announcement announcement)
 {
     const struct actor actor = world_actor_of(pid);
@@ -166,13 +195,14 @@ struct call *world_settle(struct file *file, int32_t pid)
 {
     const struct actor actor = world_actor_of(pid);
     struct call *call = world_new_call(false);
-    written_settle(machine, &file->written, &actor, &call->waiter);
+    written_settle(machine, file->written, &actor, &call->waiter);
     return world_await(call);
 }
 
 void world_pass(uint64_t ms, bool reachable)
 {
-    written_tick(machine, world.now_ms += ms, reachable);
+    written_set_time(machine, machine->now_ms + ms);
+    written_tick(machine, reachable);
     world_take_outputs();
 }
 
@@ -184,8 +214,9 @@ void world_set_session(uint64_t session)
 
 void world_free_file(struct file *file)
 {
-    written_free_file(machine, &file->written);
-    file->written = (struct written_file){0};
+    if (file->written)
+        written_free_file(machine, file->written);
+    file->written = NULL;
 }
 
 /* Closes all descriptors as a killed worker does: the bookmarks stay as they are. */
@@ -193,8 +224,8 @@ static void drop_machine(void)
 {
     for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++) {
         const struct bookmark left = fd->bookmark;
-        if (fd->descriptor.file)
-            written_close(machine, &fd->descriptor);
+        if (fd->descriptor)
+            written_free_descriptor(machine, fd->descriptor);
         fd->bookmark = left;
     }
     while (world.flight_count)
@@ -205,31 +236,42 @@ static void drop_machine(void)
     for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
         assert_false(call->waits);
     assert_true(!machine->versions && !machine->timers && !machine->behind && !machine->unreported);
+    assert_true(!machine->olds && !machine->old_bytes && !machine->keepers && !machine->creators);
 }
 
 void world_replace_worker(void)
 {
-    drop_machine();
-    for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++) {
-        struct file *file = (struct file *)fd->descriptor.file;
-        const struct descriptor old = fd->descriptor;
-        const struct actor actor = world_actor_of(UNSEEN);
-        if (!file)
+    struct open_mode modes[FDS];
+    struct file *files[FDS] = {0};
+    for (size_t i = 0; i < FDS; i++) {
+        const struct descriptor *old = world.fds[i].descriptor;
+        if (!old)
             continue;
-        fd->descriptor = (struct descriptor){
-            .opener = old.opener, .reads = old.reads, .writes = old.writes, .bookmark = &fd->bookmark};
-        written_changed(machine, &file->written, file->tree);
-        written_restore(machine, &file->written, &fd->descriptor, &actor);
+        modes[i] = (struct open_mode){.opener = old->opener, .reads = old->reads, .writes = old->writes};
+        files[i] = old->file->owner;
+    }
+    drop_machine();
+    for (size_t i = 0; i < FDS; i++) {
+        struct fd *fd = &world.fds[i];
+        if (files[i])
+            fd->descriptor = written_restore(machine, world_open_file(files[i]), fd, &fd->bookmark, &modes[i], true);
         world_take_outputs();
     }
+}
+
+static bool has_ended(void *unused, int32_t pid)
+{
+    (void)unused;
+    return pid == CHILD && world.is_child_reaped;
 }
 
 int world_begin(void **unused)
 {
     (void)unused;
-    world = (struct world){.written = {.interval_ms = INTERVAL_MS, .session = 1}, .now_ms = 1, .sessions = 1};
+    world = (struct world){.written = {.interval_ms = INTERVAL_MS, .is_reaped = has_ended, .session = 1, .now_ms = 1},
+                           .sessions = 1};
     for (struct file *file = world.files; file < world.files + FILES; file++)
-        file->tree = (struct committed){.data = data_new("........", 8), .counted = true};
+        file->tree = (struct committed){.data = data_new("........", 8), .counted = true, .mzxid = 1};
     return 0;
 }
 

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "fs/mount/written/written.h"
+#include "fs/mount/written/machine.h"
 
 enum { FILES = 3, FDS = 6, CALLS = 8, FLIGHTS = 64, INTERVAL_MS = 1000 };
 enum { READ = 1, WRITE = 2, CREATE = 4, UNCONFIRMED = 8 };
@@ -18,12 +18,12 @@ enum { READ = 1, WRITE = 2, CREATE = 4, UNCONFIRMED = 8 };
 enum { UNSEEN, PARENT, CHILD, STRANGER, PROCESSES };
 
 struct file {
-    struct written_file written; /* Its generation is 0 while the file is not open. */
+    struct written_file *written; /* NULL while the file is not open. */
     struct committed tree;
 };
 
 struct fd {
-    struct descriptor descriptor; /* Its file is NULL while it is closed. */
+    struct descriptor *descriptor; /* NULL while it is closed. */
     struct bookmark bookmark;
 };
 
@@ -39,7 +39,8 @@ struct world {
     struct call calls[CALLS];
     struct written_commit flights[FLIGHTS]; /* The commits without an answer, the oldest first. */
     size_t flight_count;
-    uint64_t now_ms, sessions, random;
+    uint64_t sessions, random;
+    bool is_child_reaped;
 };
 
 extern struct world world;
@@ -56,6 +57,7 @@ struct call *world_await(struct call *call);
 
 /* --- the tree --- */
 
+struct written_file *world_open_file(struct file *file);
 void world_tell_tree(struct file *file);
 void world_edit_tree(struct file *file, const struct edit *edits, size_t count);
 void world_replace_remotely(struct file *file, const char *text);
@@ -77,6 +79,9 @@ void world_put(struct descriptor *descriptor, int32_t pid, uint64_t offset, cons
 void world_empty(struct descriptor *descriptor, int32_t pid);
 struct call *world_append(struct descriptor *descriptor, int32_t pid, const char *text);
 struct call *world_flush(struct descriptor *descriptor);
+/* Gives the FLUSH of a process that has no duplicate and no heir. */
+struct call *world_close_by(struct descriptor *descriptor, int32_t pid, bool killed);
+struct call *world_release(struct descriptor *descriptor);
 struct call *world_announce(int32_t pid, struct announcement announcement);
 struct call *world_settle(struct file *file, int32_t pid);
 

@@ -15,8 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/mount/files/last_close.h"
 #include "fs/mount/processes/fdtable.h"
+#include "fs/mount/processes/inquiry.h"
 #include "proto/base/limits.h"
 
 enum { LOW = 5, HIGH = LOW + 2 * LIMIT_KEPT_INFOS }; /* descriptors: between them lie more than are kept */
@@ -90,12 +90,11 @@ static void end_child(const struct child *child)
     assert_int_equal(waitpid(child->pid, NULL, 0), child->pid);
 }
 
-static enum closing judge(pid_t pid, unsigned others)
+static enum answer judge(pid_t pid, unsigned others)
 {
-    struct fdtable *table = fdtables_take(tables, pid);
-    enum closing closing = closing_judge(table, pid, file.st_ino, file.st_dev, (struct other_writers){.own = others});
-    fdtables_put(tables, table);
-    return closing;
+    struct sought_file sought = {
+        .ino = file.st_ino, .device = file.st_dev, .last_seen = NO_NUMBER, .own_others = others};
+    return inquire_holds(tables, pid, pid, &sought);
 }
 
 static void a_descriptor_comes_and_goes(void **unused)
@@ -104,14 +103,14 @@ static void a_descriptor_comes_and_goes(void **unused)
     (void)unused;
     for (int turn = 0; turn < 3; turn++)
         for (int fd = LOW; fd <= HIGH; fd += HIGH - LOW) {
-            assert_int_equal(judge(child.pid, 0), CLOSING_COMMIT);
+            assert_int_equal(judge(child.pid, 0), ANSWER_NO);
             tell(&child, 'w', fd, 0);
-            assert_int_equal(judge(child.pid, 0), CLOSING_NOT);
-            assert_int_equal(judge(child.pid, 1), CLOSING_COMMIT);
+            assert_int_equal(judge(child.pid, 0), ANSWER_YES);
+            assert_int_equal(judge(child.pid, 1), ANSWER_NO);
             tell(&child, 'r', fd, 0); /* the same number, for something else */
-            assert_int_equal(judge(child.pid, 0), CLOSING_COMMIT);
+            assert_int_equal(judge(child.pid, 0), ANSWER_NO);
             tell(&child, 'w', fd, 0);
-            assert_int_equal(judge(child.pid, 0), CLOSING_NOT);
+            assert_int_equal(judge(child.pid, 0), ANSWER_YES);
             tell(&child, 'c', fd, 0);
         }
     end_child(&child);
@@ -125,9 +124,9 @@ static void more_descriptors_than_are_kept(void **unused)
     for (int turn = 0; turn < 2; turn++)
         for (int fd = LOW; fd <= HIGH; fd++) {
             tell(&child, 'w', fd, 0);
-            assert_int_equal(judge(child.pid, 0), CLOSING_NOT);
+            assert_int_equal(judge(child.pid, 0), ANSWER_YES);
             tell(&child, 'r', fd, 0);
-            assert_int_equal(judge(child.pid, 0), CLOSING_COMMIT);
+            assert_int_equal(judge(child.pid, 0), ANSWER_NO);
             tell(&child, 'c', fd, 0);
         }
     end_child(&child);
@@ -140,14 +139,14 @@ static void duplicates_count_once(void **unused)
     (void)unused;
     tell(&child, 'w', LOW, 0);
     tell(&child, 'd', LOW, HIGH);
-    assert_int_equal(judge(child.pid, 0), CLOSING_NOT);
-    assert_int_equal(judge(child.pid, 1), CLOSING_COMMIT);
+    assert_int_equal(judge(child.pid, 0), ANSWER_YES);
+    assert_int_equal(judge(child.pid, 1), ANSWER_NO);
     tell(&child, 'w', LOW, 0);
-    assert_int_equal(judge(child.pid, 1), CLOSING_NOT);
+    assert_int_equal(judge(child.pid, 1), ANSWER_YES);
     tell(&child, 'c', HIGH, 0);
-    assert_int_equal(judge(child.pid, 0), CLOSING_NOT);
+    assert_int_equal(judge(child.pid, 0), ANSWER_YES);
     tell(&child, 'c', LOW, 0);
-    assert_int_equal(judge(child.pid, 0), CLOSING_COMMIT);
+    assert_int_equal(judge(child.pid, 0), ANSWER_NO);
     end_child(&child);
 }
 
@@ -172,13 +171,13 @@ static void many_processes(void **unused)
             struct fdtable *table = fdtables_take(tables, children[i].pid);
             assert_int_equal(fdtable_identity(table), identities[i]);
             fdtables_put(tables, table);
-            assert_int_equal(judge(children[i].pid, 0), i % 2 ? CLOSING_NOT : CLOSING_COMMIT);
+            assert_int_equal(judge(children[i].pid, 0), i % 2 ? ANSWER_YES : ANSWER_NO);
         }
     for (int i = 0; i < MANY; i++)
         end_child(&children[i]);
     for (int i = 0; i < MANY; i++) {
         struct fdtable *table = fdtables_take(tables, children[i].pid);
-        fdtable_rewind(table);
+        fdtable_seek(table, 0);
         assert_int_equal(fdtable_identity(table), 0);
         assert_int_equal(fdtable_next(table), -1);
         fdtables_put(tables, table);
@@ -216,12 +215,12 @@ static void taken_twice(void **unused)
     tell(&child, 'w', LOW, 0);
     struct fdtable *one = fdtables_take(tables, child.pid), *two = fdtables_take(tables, child.pid);
     assert_ptr_not_equal(one, two);
-    assert_int_equal(closing_judge(one, child.pid, file.st_ino, file.st_dev, (struct other_writers){0}), CLOSING_NOT);
-    assert_int_equal(closing_judge(two, child.pid, file.st_ino, file.st_dev, (struct other_writers){0}), CLOSING_NOT);
+    assert_int_equal(fdtable_is_on(one, LOW, file.st_ino, file.st_dev, true, &(struct fdinfo){0}), ANSWER_YES);
+    assert_int_equal(fdtable_is_on(two, LOW, file.st_ino, file.st_dev, true, &(struct fdinfo){0}), ANSWER_YES);
     fdtables_put(tables, one);
     fdtables_put(tables, two);
     tell(&child, 'c', LOW, 0);
-    assert_int_equal(judge(child.pid, 0), CLOSING_COMMIT);
+    assert_int_equal(judge(child.pid, 0), ANSWER_NO);
     end_child(&child);
 }
 

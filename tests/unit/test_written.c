@@ -10,7 +10,7 @@ static struct file *const the_file = &world.files[0];
 static struct descriptor *open_fd(int32_t pid, unsigned flags)
 {
     struct fd *fd = world.fds;
-    while (fd->descriptor.file)
+    while (fd->descriptor)
         fd++;
     return world_open_at(fd, the_file, pid, flags);
 }
@@ -37,9 +37,9 @@ static void assert_committed(const char *expected)
 /* The read begins at offset 1, because a second read of offset 0 would move the descriptor on. */
 static void assert_seen(struct descriptor *descriptor, int32_t pid, const char *expected)
 {
-    const struct actor actor = world_actor_of(pid);
+    struct visit visit = {.family = world_actor_of(pid).family};
     struct data *data;
-    assert_int_equal(written_read(machine, descriptor, &actor.family, 1, 1, &data), ERR_OK);
+    assert_int_equal(written_read(machine, descriptor, &visit, 1, 1, &data), ERR_OK);
     assert_text(data, expected);
     data_unref(data);
 }
@@ -55,10 +55,10 @@ static void a_rewrite_is_one_commit_at_its_close(void **unused)
     (void)unused;
     struct descriptor *fd = open_emptied(PARENT);
     world_pass(5 * INTERVAL_MS, true);
-    assert_int_equal(written_state(fd), PENDING_EMPTY);
+    assert_int_equal(machine->versions->state, PENDING_EMPTY);
     world_put(fd, PARENT, 0, "ne");
     world_put(fd, PARENT, 2, "w");
-    assert_int_equal(written_state(fd), PENDING_WRITTEN);
+    assert_int_equal(machine->versions->state, PENDING_WRITTEN);
     const struct call *call = world_flush(fd);
     assert_true(call->waits && world.flight_count == 1);
     world_answer(ERR_OK);
@@ -124,22 +124,70 @@ static void an_announcement_waits_for_the_writes_of_its_family(void **unused)
     assert_true(call->waits);
     world_answer(ERR_QUOTA);
     assert_ended(call, ERR_QUOTA);
-    assert_ended(world_announce(PARENT, (struct announcement){.named = {&the_file->written}}), ERR_QUOTA);
+    assert_ended(world_announce(PARENT, (struct announcement){.named = {the_file->written}}), ERR_QUOTA);
 }
 
 static void a_killed_writer_leaves_the_old_version(void **unused)
 {
     (void)unused;
-    struct descriptor *truncated = open_emptied(STRANGER), *fd = open_emptied(PARENT);
+    struct descriptor *fd = open_emptied(PARENT);
     world_put(fd, PARENT, 0, "half");
-    assert_true(written_killed(machine, truncated) && written_killed(machine, fd));
-    assert_true(written_state(truncated) == PENDING_DORMANT && written_state(fd) == PENDING_DORMANT);
+    assert_ended(world_close_by(fd, PARENT, true), ERR_OK);
+    assert_ended(world_close_by(fd, CHILD, false), ERR_OK);
+    assert_ended(world_release(fd), ERR_OK);
     assert_seen(open_fd(CHILD, READ), CHILD, "........");
-    world_pass(INTERVAL_MS, true);
-    assert_ended(world_flush(fd), ERR_OK);
-    world_close_fd(truncated);
-    world_close_fd(fd);
     assert_true(!machine->versions && !world.flight_count);
+}
+
+static void a_kill_of_all_authors_drops_their_writes(void **unused)
+{
+    (void)unused;
+    struct descriptor *fd = open_emptied(PARENT);
+    world_put(fd, CHILD, 0, "half");
+    assert_ended(world_close_by(fd, PARENT, true), ERR_OK);
+    assert_ended(world_close_by(fd, CHILD, true), ERR_OK);
+    assert_ended(world_release(fd), ERR_OK);
+    assert_null(machine->versions);
+}
+
+static void a_bare_truncation_spares_appends_that_race_with_its_commit(void **unused)
+{
+    (void)unused;
+    const struct call *call = world_close_by(open_emptied(PARENT), PARENT, false);
+    for (int attempt = 0; attempt < 2; attempt++) {
+        world_edit_tree(the_file, &(struct edit){EDIT_APPEND, 0, bytes_of_text("+")}, 1);
+        world_answer(ERR_OK);
+    }
+    assert_ended(call, ERR_OK);
+    assert_committed("++");
+}
+
+static void a_bare_truncation_removes_an_earlier_commit_that_arrives_late(void **unused)
+{
+    (void)unused;
+    struct descriptor *fd = open_fd(PARENT, WRITE | UNCONFIRMED);
+    written_empty(machine, fd, &(struct actor){.wall_ns = INT64_MAX}, PARENT);
+    world_flush(fd);
+    world_replace_remotely(the_file, "earlier");
+    world_answer(ERR_OK);
+    world_answer(ERR_OK);
+    assert_committed("");
+}
+
+static void a_lapsed_truncation_keeps_other_rewriters_waiting(void **unused)
+{
+    (void)unused;
+    struct visit visit = {.kind = VISIT_EMPTIES, .may_wait = true, .family = world_actor_of(STRANGER).family};
+    struct descriptor *fd = open_emptied(PARENT);
+    world_replace_remotely(the_file, "a long remote version");
+    assert_true(written_must_wait(machine, the_file->written, &visit));
+    written_queue(machine, the_file->written, &visit);
+    world_put(fd, PARENT, 0, "own");
+    assert_null(written_next_visit(machine, false));
+    world_close_by(fd, PARENT, false);
+    assert_ptr_equal(written_next_visit(machine, false), &visit);
+    world_answer(ERR_OK);
+    assert_committed("own");
 }
 
 static void an_heir_continues_the_version_of_a_killed_writer(void **unused)
@@ -147,7 +195,7 @@ static void an_heir_continues_the_version_of_a_killed_writer(void **unused)
     (void)unused;
     struct descriptor *fd = open_emptied(PARENT);
     world_put(fd, PARENT, 0, "half");
-    assert_true(written_killed(machine, fd));
+    assert_ended(world_close_by(fd, PARENT, true), ERR_OK);
     world_put(fd, CHILD, 4, "+half");
     world_flush(fd);
     world_answer(ERR_OK);
@@ -159,9 +207,9 @@ static void an_overtaken_truncation_waits_for_a_write(void **unused)
     (void)unused;
     struct descriptor *slow = open_emptied(PARENT), *quick = open_emptied(STRANGER);
     world_put(quick, STRANGER, 0, "quick");
-    world_flush(quick);
+    world_close_by(quick, STRANGER, false);
     world_answer(ERR_OK);
-    assert_int_equal(written_state(slow), PENDING_DORMANT);
+    assert_int_equal(slow->bookmark->rewrite, REWRITE_OVERTAKEN);
     world_put(slow, PARENT, 0, "s");
     world_flush(slow);
     world_answer(ERR_OK);
@@ -173,7 +221,7 @@ static void a_write_through_another_descriptor_ends_an_overtaken_truncation(void
     (void)unused;
     struct descriptor *slow = open_emptied(PARENT), *quick = open_emptied(STRANGER);
     world_put(quick, STRANGER, 0, "quick");
-    world_flush(quick);
+    world_close_by(quick, STRANGER, false);
     world_answer(ERR_OK);
     world_put(open_fd(PARENT, WRITE), PARENT, 1, "U");
     world_put(slow, PARENT, 0, "Q");
@@ -187,11 +235,12 @@ static void a_second_descriptor_of_a_killed_creator_publishes_nothing(void **unu
     (void)unused;
     world_make_unborn(the_file);
     struct descriptor *creator = open_fd(PARENT, WRITE | CREATE), *second = open_fd(PARENT, WRITE);
-    const struct actor actor = world_actor_of(PARENT);
-    assert_true(written_killed(machine, creator) && written_killed(machine, second));
-    assert_false(written_release(machine, creator, &actor));
-    assert_ended(world_flush(second), ERR_OK);
-    assert_true(written_release(machine, second, &actor));
+    world_close_by(creator, PARENT, true);
+    world_close_by(second, PARENT, true);
+    assert_ended(world_release(creator), ERR_OK);
+    assert_false(written_released(machine, creator, (struct author){0}));
+    assert_ended(world_release(second), ERR_OK);
+    assert_true(written_released(machine, second, (struct author){0}));
     assert_int_equal(world.flight_count, 0);
 }
 
@@ -201,8 +250,8 @@ static void a_commit_does_not_repeat_a_mode_that_was_sent_ahead(void **unused)
     struct descriptor *fd = open_fd(PARENT, WRITE);
     const struct actor actor = world_actor_of(PARENT);
     world_put(fd, PARENT, 0, "text");
-    written_set_attr(the_file->written.versions, &actor, &(struct op_set_attr){.mask = ATTR_MODE, .mode = 0666});
-    written_attr_sent(&the_file->written, &actor, &(struct op_set_attr){.mask = ATTR_MODE, .mode = 0640});
+    written_set_attr(the_file->written, &actor, &(struct op_set_attr){.mask = ATTR_MODE, .mode = 0666}, false);
+    written_attr_sent(the_file->written, &actor, &(struct op_set_attr){.mask = ATTR_MODE, .mode = 0640});
     world_flush(fd);
     assert_int_equal(world.flights[0].attr.mask, 0);
     world_answer(ERR_OK);
@@ -303,7 +352,8 @@ static void a_reader_keeps_its_version_until_it_locks(void **unused)
 static void a_child_sees_its_rewrite_through_an_inherited_descriptor(void **unused)
 {
     (void)unused;
-    struct descriptor *early = open_fd(PARENT, READ), *late = open_fd(PARENT, READ), *restored = open_fd(PARENT, READ);
+    struct descriptor *early = open_fd(PARENT, READ), *late = open_fd(PARENT, READ);
+    const struct fd *restored = open_fd(PARENT, READ)->owner;
     struct descriptor *fd = open_emptied(CHILD);
     world_put(fd, CHILD, 0, "child");
     assert_seen(early, CHILD, "child");
@@ -311,7 +361,7 @@ static void a_child_sees_its_rewrite_through_an_inherited_descriptor(void **unus
     world_answer(ERR_OK);
     assert_seen(late, CHILD, "child");
     world_replace_worker();
-    assert_seen(restored, CHILD, "child");
+    assert_seen(restored->descriptor, CHILD, "child");
 }
 
 static void attributes_do_not_follow_lost_writes(void **unused)
@@ -328,16 +378,17 @@ static void a_new_worker_reports_what_the_last_one_had_buffered_or_lost(void **u
     (void)unused;
     struct descriptor *overtaken = open_emptied(PARENT), *clean = open_emptied(STRANGER);
     world_put(clean, STRANGER, 0, "clean");
-    world_flush(clean);
+    world_close_by(clean, STRANGER, false);
     world_answer(ERR_OK);
     struct descriptor *refused = open_fd(STRANGER, WRITE), *dirty = open_fd(STRANGER, WRITE);
     world_put(refused, STRANGER, 0, "r");
     world_pass(INTERVAL_MS, true);
     world_answer(ERR_QUOTA);
     world_put(dirty, STRANGER, 0, "d");
+    const struct fd *fds[] = {overtaken->owner, clean->owner, refused->owner, dirty->owner};
     world_replace_worker();
-    assert_true(overtaken->error == ERR_SESSION_EXPIRED && dirty->error == ERR_SESSION_EXPIRED);
-    assert_true(refused->error == ERR_SESSION_EXPIRED && !clean->error);
+    for (size_t i = 0; i < 4; i++)
+        assert_int_equal(fds[i]->descriptor->error, i < 2 ? ERR_OK : ERR_SESSION_EXPIRED);
 }
 
 static void a_queued_append_moves_with_its_descriptor(void **unused)
@@ -347,8 +398,8 @@ static void a_queued_append_moves_with_its_descriptor(void **unused)
     struct descriptor *fd = open_fd(PARENT, WRITE | UNCONFIRMED);
     world_append(open_fd(STRANGER, WRITE), STRANGER, "1");
     const struct call *call = world_append(fd, PARENT, "2");
-    written_changed(machine, &other->written, other->tree);
-    written_move(machine, fd, &other->written);
+    (void)world_open_file(other);
+    written_move(machine, fd, other->written);
     world_take_outputs();
     world_answer(ERR_OK);
     world_answer(ERR_OK);
@@ -366,8 +417,8 @@ static void a_reader_stays_behind_a_version_that_moves_away_and_back(void **unus
     world_empty(writer, PARENT);
     world_put(writer, PARENT, 0, "new");
     const struct descriptor *reader = open_fd(PARENT, READ);
-    written_changed(machine, &other->written, other->tree);
-    written_move(machine, writer, &other->written);
+    (void)world_open_file(other);
+    written_move(machine, writer, other->written);
     written_move(machine, writer, first);
     world_take_outputs();
     assert_non_null(reader->behind_prev);
@@ -380,9 +431,9 @@ static void a_file_is_freed_before_its_commit_is_taken(void **unused)
     const struct actor actor = world_actor_of(PARENT);
     world_make_unborn(the_file);
     struct descriptor *fd = open_fd(PARENT, READ);
-    written_settle(machine, &the_file->written, &actor, NULL);
-    written_close(machine, fd);
-    fd->file = NULL;
+    written_settle(machine, the_file->written, &actor, NULL);
+    ((struct fd *)fd->owner)->descriptor = NULL;
+    written_free_descriptor(machine, fd);
     world_free_file(the_file);
     world_take_outputs();
     assert_int_equal(world.flight_count, 0);
@@ -399,6 +450,10 @@ int main(void)
         CASE(a_write_that_is_due_follows_the_commit_in_flight),
         CASE(an_announcement_waits_for_the_writes_of_its_family),
         CASE(a_killed_writer_leaves_the_old_version),
+        CASE(a_kill_of_all_authors_drops_their_writes),
+        CASE(a_bare_truncation_spares_appends_that_race_with_its_commit),
+        CASE(a_bare_truncation_removes_an_earlier_commit_that_arrives_late),
+        CASE(a_lapsed_truncation_keeps_other_rewriters_waiting),
         CASE(an_heir_continues_the_version_of_a_killed_writer),
         CASE(an_overtaken_truncation_waits_for_a_write),
         CASE(a_write_through_another_descriptor_ends_an_overtaken_truncation),

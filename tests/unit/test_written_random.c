@@ -25,17 +25,21 @@ static struct file *any_file(void)
 /* Returns NULL if the chosen file is not open. */
 static struct written_file *any_open_file(void)
 {
-    struct written_file *file = &any_file()->written;
-    return file->generation ? file : NULL;
+    return any_file()->written;
+}
+
+static bool is_deleting(const struct file *file)
+{
+    return file->written && file->written->committed.state == FILE_DELETING;
 }
 
 static void open_any(struct fd *fd)
 {
     struct file *file = any_file();
     unsigned flags = (unsigned)(1 + pick(3));
-    if (file->written.committed.state == FILE_DELETING)
+    if (is_deleting(file))
         flags = READ;
-    else if (file->tree.state == FILE_UNBORN && (!file->written.generation || pick(2)))
+    else if (file->tree.state == FILE_UNBORN && (!file->written || pick(2)))
         flags |= CREATE;
     else if (flags & WRITE && file->tree.state == FILE_NAMED && pick(2))
         flags |= UNCONFIRMED;
@@ -46,11 +50,13 @@ static void write_any(struct descriptor *descriptor, const struct actor *actor)
 {
     const uint64_t kind = pick(20);
     struct call *call = world_new_call(false);
-    (void)written_size(descriptor, &actor->family);
-    if (kind < 8) {
+    (void)written_size(descriptor);
+    if (kind < 1) {
+        assert_int_equal(written_grow(machine, descriptor, actor, pick(20)), ERR_OK);
+    } else if (kind < 8) {
         world_put(descriptor, actor->family.pids[0], pick(12), "abc");
     } else if (kind < 12) {
-        written_empty(machine, descriptor, actor);
+        written_empty(machine, descriptor, actor, family_process(&actor->family));
     } else if (kind < 15) {
         assert_int_equal(written_resize(machine, descriptor, actor, pick(2) * pick(12)), ERR_OK);
     } else if (kind < 19 && call) {
@@ -66,18 +72,18 @@ static void read_any(struct descriptor *descriptor, const struct family *family)
     struct data *data = NULL;
     struct node_stat stat = {0};
     const uint64_t kind = pick(10);
-    if (kind < 5) {
-        (void)written_read(machine, descriptor, family, pick(12), 1 + pick(8), &data);
-    } else if (kind < 6) {
-        (void)written_fill(machine, descriptor, family, &data);
+    struct visit visit = {.may_wait = pick(2), .family = *family};
+    if (kind < 6) {
+        (void)written_read(machine, descriptor, &visit, pick(2) ? descriptor->bookmark->read_to : pick(12), 1 + pick(8),
+                           &data);
     } else if (kind < 7) {
-        written_move_on(machine, descriptor, family);
+        (void)written_fill(machine, descriptor, family, pick(2), pick(2), &data);
     } else if (kind < 8) {
-        (void)written_end(descriptor, family);
+        (void)written_end(machine, descriptor, family);
     } else {
-        (void)written_stat(descriptor->file, family, &stat);
-        if (written_is_older(descriptor, family))
-            written_fstat(descriptor, pick(12), &stat);
+        (void)written_stat(descriptor->file, &stat);
+        if (written_has_keeper(machine, descriptor->file))
+            (void)written_fstat(machine, descriptor, &visit, pick(12), &stat);
     }
     data_unref(data);
 }
@@ -101,35 +107,49 @@ static void check_any_path(struct descriptor *descriptor)
     struct file *to = any_file();
     if (pick(2)) {
         written_confirmed(machine, descriptor);
-    } else if (descriptor->unconfirmed && &to->written != descriptor->file && world_is_in_tree(to) &&
-               to->written.committed.state != FILE_DELETING) {
-        written_changed(machine, &to->written, to->tree);
-        written_move(machine, descriptor, &to->written);
+    } else if (descriptor->unconfirmed && to->written != descriptor->file && world_is_in_tree(to) && !is_deleting(to)) {
+        written_move(machine, descriptor, world_open_file(to));
     }
+}
+
+static void flush_any(struct descriptor *descriptor, const struct family *family)
+{
+    struct call *call = world_new_call(true);
+    struct flush flush = {.family = *family, .unlocks = !pick(4), .is_locked = !pick(4)};
+    enum pages_fate pages;
+    if (!call)
+        return;
+    world.is_child_reaped = pick(2);
+    for (enum question asked; (asked = written_flush(machine, descriptor, &flush, &call->waiter));)
+        flush.answers[asked] = pick(8) ? answer_if(pick(2)) : ANSWER_UNKNOWN;
+    world_await(call);
+    (void)written_flushed(machine, descriptor, &pages);
+    if (pick(2) && world_new_call(true))
+        world_release(descriptor);
 }
 
 static void end_any(struct descriptor *descriptor, const struct actor *actor)
 {
     const uint64_t kind = pick(10);
     if (kind < 3)
-        (void)written_killed(machine, descriptor);
+        flush_any(descriptor, &actor->family);
     else if (kind < 4)
-        written_is_log(machine, descriptor, actor->now_ms);
+        written_locks(machine, descriptor);
     else if (kind < 5)
         (void)written_report(machine, descriptor);
     else if (kind < 6)
         written_recovered(machine, descriptor);
-    else if (!written_release(machine, descriptor, actor) || pick(2))
+    else if (!written_released(machine, descriptor, actor->author) || pick(2))
         world_close_fd(descriptor);
 }
 
 static void use_any_fd(void)
 {
     struct fd *fd = &world.fds[pick(FDS)];
-    struct descriptor *descriptor = &fd->descriptor;
-    const struct actor actor = pick(4) ? world_actor_of(descriptor->opener) : any_actor();
+    struct descriptor *descriptor = fd->descriptor;
+    const struct actor actor = descriptor && pick(4) ? world_actor_of(descriptor->opener) : any_actor();
     const uint64_t kind = pick(20);
-    if (!descriptor->file)
+    if (!descriptor)
         open_any(fd);
     else if (kind < 8 && descriptor->writes && !descriptor->error)
         write_any(descriptor, &actor);
@@ -147,32 +167,33 @@ static void use_any_file(struct written_file *file)
 {
     const struct actor actor = any_actor();
     const struct op_set_attr set = {.mask = 1u << pick(7), .mode = 06755};
-    struct pending_version *version = written_own_version(file, &actor.family);
+    const struct visit visit = {
+        .kind = (enum visit_kind)pick(VISIT_EMPTIES + 1), .may_wait = true, .family = actor.family};
     const uint64_t kind = pick(8);
-    if (kind < 2 && version)
-        written_set_attr(version, &actor, &set);
+    if (kind < 2)
+        (void)written_set_attr(file, &actor, &set, pick(2));
     else if (kind < 3)
         written_attr_sent(file, &actor, &set);
     else if (kind < 4 && world_new_call(false))
-        world_settle((struct file *)file, actor.family.pids[0]);
+        world_settle(file->owner, actor.family.pids[0]);
     else if (kind < 5)
-        (void)written_hurry(machine, file, &actor.family, actor.now_ms, actor.now_ms + pick(2) * INTERVAL_MS);
+        (void)written_must_wait(machine, file, &visit);
     else if (kind < 6)
         written_truncated(machine, file, &actor.family);
     else if (file->committed.state == FILE_REMOVED)
         assert_int_equal(written_resize_removed(machine, file, pick(3)), ERR_OK);
     else
         written_removal_ended(file);
-    (void)written_kernel_size(file, pick(12));
-    (void)written_has_foreign(machine, pick(2) ? file : NULL, &actor.family, pick(2));
+    (void)written_kernel_size(file);
+    (void)written_has_foreign(machine, pick(2) ? file : NULL, &actor.family);
 }
 
 static bool is_used(const struct file *file)
 {
     for (size_t i = 0; i < world.flight_count; i++)
-        if (world.flights[i].version->file == &file->written)
+        if (world.flights[i].version->file == file->written)
             return true;
-    return file->written.descriptors;
+    return file->written && file->written->descriptors;
 }
 
 /* A file that nobody uses gives way to another one. */
@@ -207,6 +228,7 @@ static void announce_any(void)
 {
     const struct announcement announcement = {.named = {any_open_file(), pick(4) ? NULL : any_open_file()},
                                               .doomed = pick(2) ? NULL : any_open_file(),
+                                              .renames = pick(2),
                                               .releases = pick(2),
                                               .unheard = !pick(4),
                                               .killed = !pick(4)};
@@ -238,7 +260,7 @@ static void give_any_input(void)
         world_replace_worker();
     world_take_outputs();
     for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
-        assert_true(!call->waits || world.flight_count); /* No call waits for a timer. */
+        assert_true(!call->waits || world.flight_count || written_due_ms(machine) <= machine->now_ms + REWRITE_WAIT_MS);
 }
 
 /* Once all is well, the timers alone commit everything that is written. */
@@ -246,16 +268,17 @@ static void drain(void)
 {
     world_set_session(machine->session ? machine->session : ++world.sessions);
     for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++)
-        if (fd->descriptor.file)
-            written_confirmed(machine, &fd->descriptor);
+        if (fd->descriptor)
+            written_confirmed(machine, fd->descriptor);
     for (unsigned round = 0; round < FDS; round++) {
         world_pass(INTERVAL_MS, true);
         while (world.flight_count)
             world_answer(ERR_OK);
     }
     for (const struct pending_version *version = machine->versions; version; version = version->all_next)
-        assert_true(version->state == PENDING_EMPTY || version->state == PENDING_DORMANT ||
-                    version->file->committed.state == FILE_TEXT);
+        assert_true(version->state == PENDING_EMPTY || version->file->committed.state == FILE_TEXT);
+    for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
+        assert_false(call->waits);
 }
 
 /* SEED=N begins with the seed of an earlier run. */

@@ -10,6 +10,7 @@
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/unseen.h"
 #include "proto/base/figures.h"
 #include "proto/base/memory.h"
 
@@ -109,6 +110,8 @@ struct data *metrics_text(struct mount *mount, const struct message_status *stat
                   (double)holders_count(mount));
     figures_gauge(to, "mount_fenced", "Processes that lost one with a session, and can change nothing.",
                   (double)fence_count(mount));
+    figures_counter(to, "mount_unseen_calls_total", "Calls with weaker guarantees, because /proc hides their caller.",
+                    unseen_count());
     fclose(to);
     struct data *data = data_new(text, len);
     free(text);

@@ -1,14 +1,11 @@
 #include "fs/mount/control/template.h"
 
-#include <fcntl.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <time.h>
-#include <unistd.h>
 
+#include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
@@ -16,7 +13,6 @@
 enum {
     SLOTS = 256,       /* templates remembered at once; the oldest goes first */
     MOMENT_MS = 2000,  /* how long one is remembered */
-    LOOKS = 1000,      /* polls of a caller that is not yet asleep in its system call */
     NAME_BYTES = 1024, /* FUSE's longest name; longer ones are not remembered */
 };
 
@@ -78,55 +74,6 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     pthread_mutex_unlock(&templates->lock);
 }
 
-/* Returns whether a system call creates the name that it looks up. */
-static bool is_create(long number, const unsigned long *args)
-{
-    switch (number) {
-    case SYS_mkdirat:
-    case SYS_mknodat:
-    case SYS_symlinkat:
-    case SYS_renameat:
-    case SYS_renameat2:
-    case SYS_linkat:
-    case SYS_openat2:
-#ifdef SYS_mkdir
-    case SYS_mkdir:
-    case SYS_mknod:
-    case SYS_symlink:
-    case SYS_rename:
-    case SYS_link:
-    case SYS_creat:
-#endif
-        return true;
-#ifdef SYS_open
-    case SYS_open:
-        return args[1] & O_CREAT;
-#endif
-    case SYS_openat:
-        return args[2] & O_CREAT;
-    default:
-        return false;
-    }
-}
-
-/* Returns whether the thread is in a call that creates a name. The thread sleeps until we answer, or is about to. If we
- * cannot tell (without root, under Yama), we assume a create: it matters more that a loop makes a new node each time
- * than that `mkdir -m` finds its own. */
-static bool is_creating(pid_t tid)
-{
-    char text[256];
-    unsigned long args[3];
-    long number;
-    for (int look = 0; look < LOOKS; look++) {
-        if (!process_file(tid, "syscall", text, sizeof text))
-            return true;
-        if (sscanf(text, "%ld %lx %lx %lx", &number, &args[0], &args[1], &args[2]) == 4)
-            return is_create(number, args);
-        usleep(10); /* "running" */
-    }
-    return true;
-}
-
 uint64_t templates_find(struct templates *templates, uint64_t parent, const char *name, pid_t tid)
 {
     pthread_mutex_lock(&templates->lock);
@@ -139,5 +86,5 @@ uint64_t templates_find(struct templates *templates, uint64_t parent, const char
     const struct slot *slot = slot_find(templates, parent, name, tgid);
     uint64_t id = slot ? slot->id : 0;
     pthread_mutex_unlock(&templates->lock);
-    return id && !is_creating(tid) ? id : 0;
+    return id && inquire_creates(tid) == ANSWER_NO ? id : 0;
 }

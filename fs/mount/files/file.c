@@ -8,30 +8,19 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/writeback.h"
-#include "fs/mount/processes/process.h"
+#include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
-#include "proto/base/number.h"
 #include "replica/os/clock.h"
-
-enum {
-    RECENT_FAMILIES = 32,
-    FAMILY_TRUST_MS = 100, /* A thread's id is assumed not to be reused within this time. */
-};
-
-struct recent_family {
-    pid_t tid;
-    uint64_t read_ms;
-    struct family family;
-};
+#include "replica/state/base/time_math.h"
 
 struct files {
     pthread_mutex_t lock;
     pthread_cond_t released; /* A file is no longer closing. */
-    struct written written;
+    struct written *written;
     struct file *table, *closing;
     struct unnamed_room unnamed;
-    uint64_t wakes_ms;                              /* When the thread of writeback.h calls files_tick next. */
-    struct recent_family families[RECENT_FAMILIES]; /* Indexed by tid % RECENT_FAMILIES. */
+    uint64_t wakes_ms;               /* When the thread of writeback.h calls files_tick next. */
+    _Atomic int64_t leader_ahead_ns; /* How far the leader's clock is ahead of this host's. */
 };
 
 struct files *files_new(uint32_t commit_ms)
@@ -39,7 +28,7 @@ struct files *files_new(uint32_t commit_ms)
     struct files *files = mem_new(sizeof *files);
     pthread_mutex_init(&files->lock, NULL);
     condition_init(&files->released);
-    files->written.interval_ms = commit_ms ? commit_ms : DEFAULT_COMMIT_MS;
+    files->written = written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, inquire_reaped, NULL);
     files->wakes_ms = UINT64_MAX;
     return files;
 }
@@ -48,6 +37,7 @@ void files_free(struct files *files)
 {
     pthread_cond_destroy(&files->released);
     pthread_mutex_destroy(&files->lock);
+    written_free(files->written);
     free(files);
 }
 
@@ -56,18 +46,19 @@ void files_free(struct files *files)
 struct written *files_lock(struct mount *mount)
 {
     pthread_mutex_lock(&mount->files->lock);
-    return &mount->files->written;
+    written_set_time(mount->files->written, clock_ms());
+    return mount->files->written;
 }
 
 void files_unlock(struct mount *mount)
 {
     struct files *files = mount->files;
 #ifdef PACT_CHECKS
-    written_check(&files->written);
+    written_check(files->written);
 #endif
-    atomic_store_explicit(&mount->staged_bytes, files->written.bytes, memory_order_relaxed);
-    if (written_due_ms(&files->written) < files->wakes_ms) {
-        files->wakes_ms = written_due_ms(&files->written);
+    atomic_store_explicit(&mount->staged_bytes, written_facts(files->written).bytes, memory_order_relaxed);
+    if (written_due_ms(files->written) < files->wakes_ms) {
+        files->wakes_ms = written_due_ms(files->written);
         writeback_schedule(mount->writeback, files->wakes_ms);
     }
     pthread_mutex_unlock(&files->lock);
@@ -75,7 +66,7 @@ void files_unlock(struct mount *mount)
 
 struct written *files_machine(struct mount *mount)
 {
-    return &mount->files->written;
+    return mount->files->written;
 }
 
 struct unnamed_room *files_unnamed_room(struct mount *mount)
@@ -83,15 +74,10 @@ struct unnamed_room *files_unnamed_room(struct mount *mount)
     return &mount->files->unnamed;
 }
 
-bool files_have_outputs(const struct mount *mount)
-{
-    return mount->files->written.to_send || mount->files->written.to_answer;
-}
-
 void files_tick(struct mount *mount)
 {
     const bool reachable = mount_writable(mount) == ERR_OK;
-    written_tick(files_lock(mount), clock_ms(), reachable);
+    written_tick(files_lock(mount), reachable);
     mount->files->wakes_ms = UINT64_MAX;
     files_unlock(mount);
 }
@@ -100,42 +86,36 @@ void files_tick(struct mount *mount)
 
 struct family family_of_thread(pid_t tid)
 {
-    return (struct family){tid > 0, {tid}};
+    return (struct family){.count = tid > 0, .pids = {tid}};
 }
 
-struct family family_read(struct mount *mount, pid_t tid)
+void files_trace(struct mount *mount, struct family *family)
 {
-    struct recent_family *slot = &mount->files->families[(uint32_t)tid % RECENT_FAMILIES];
-    struct process process;
-    pthread_mutex_lock(&mount->files->lock);
-    struct recent_family recent = *slot;
-    pthread_mutex_unlock(&mount->files->lock);
-    if (recent.tid == tid && clock_ms() < recent.read_ms + FAMILY_TRUST_MS)
-        return recent.family;
-    recent = (struct recent_family){.tid = tid, .read_ms = clock_ms()};
-    for (pid_t next = tid; recent.family.count < LIMIT_FAMILY && process_read(next, &process); next = process.parent)
-        recent.family.pids[recent.family.count++] = process.pid;
-    if (!recent.family.count)
-        return family_of_thread(tid);
-    pthread_mutex_lock(&mount->files->lock);
-    *slot = recent;
-    pthread_mutex_unlock(&mount->files->lock);
-    return recent.family;
+    if (family->count != 1)
+        return;
+    files_unlock(mount);
+    inquire_family(mount->fdtables, family->pids[0], family);
+    files_lock(mount);
+}
+
+void files_trace_foreign(struct mount *mount, const struct file *file, struct family *family)
+{
+    if (written_has_foreign(mount->files->written, file ? file->written : NULL, family))
+        files_trace(mount, family);
+}
+
+struct visit files_visit(const struct mount *mount, pid_t tid, bool may_wait, uint64_t began_ms)
+{
+    return (struct visit){.kind = VISIT_LOOKS,
+                          .may_wait = may_wait && !mount->writes_through,
+                          .thread = tid,
+                          .family = family_of_thread(tid),
+                          .began_ms = began_ms};
 }
 
 struct actor actor_now(struct author author)
 {
-    return (struct actor){.author = author, .now_ms = clock_ms(), .wall_ns = clock_wall_ns()};
-}
-
-void files_trace(struct mount *mount, const struct file *file, enum kinship kinship, struct family *family)
-{
-    const struct written_file *written = file ? &file->written : NULL;
-    if (!family->count || !written_has_foreign(&mount->files->written, written, family, kinship == KINSHIP_WHOLE))
-        return;
-    files_unlock(mount);
-    *family = family_read(mount, family->pids[0]);
-    files_lock(mount);
+    return (struct actor){.author = author, .wall_ns = clock_wall_ns()};
 }
 
 /* --- the table --- */
@@ -155,30 +135,28 @@ struct file *files_find(struct mount *mount, fuse_ino_t ino)
 void files_put(struct mount *mount, struct file *file)
 {
     struct files *files = mount->files;
-    const struct committed *committed = &file->written.committed;
     if (--file->handles)
         return;
-    if (committed->state == FILE_REMOVED) /* An O_PATH descriptor may open it again. */
-        inodes_set_data(mount->inodes, file->ino, committed->data);
+    const struct file_facts facts = written_file_facts(file->written);
+    if (facts.state == FILE_REMOVED) /* An O_PATH descriptor may open it again. */
+        inodes_set_data(mount->inodes, file->ino, facts.data);
     files_set_closing(mount, file, false);
     unnamed_room_count(&files->unnamed, file, 0);
-    if (committed->state != FILE_TEXT)
+    if (facts.state != FILE_TEXT)
         HASH_DEL(files->table, file);
-    written_free_file(&files->written, &file->written);
+    written_free_file(files->written, file->written);
     free(file);
 }
 
-struct file *files_enter(struct mount *mount, fuse_ino_t ino, pid_t tid, enum kinship kinship, struct family *family)
+struct file *files_enter(struct mount *mount, fuse_ino_t ino)
 {
     files_lock(mount);
     struct file *file = files_find(mount, ino);
-    *family = family_of_thread(tid);
     if (!file) {
         files_unlock(mount);
         return NULL;
     }
     file->handles++;
-    files_trace(mount, file, kinship, family);
     return file;
 }
 
@@ -188,30 +166,42 @@ void files_leave(struct mount *mount, struct file *file)
     files_unlock(mount);
 }
 
-/* Returns the znode as the tree has it. If the tree lacks the znode, the result is `missing`. */
-static struct committed committed_of(const struct state *state, uint64_t id, struct committed missing)
-{
-    const struct node *node = state_node(state, id);
-    struct node_stat stat;
-    if (!node)
-        return missing;
-    node_stat(node, &stat);
-    return (struct committed){
-        stat.unborn_of ? FILE_UNBORN : FILE_NAMED,      node_data(node), stat.mtime_ns, stat.rewrites,
-        state_version(state) >= STATE_VERSION_REWRITES, stat.mzxid};
-}
-
 static bool is_unnamed(const struct file *file)
 {
-    return file && (file->written.committed.state == FILE_REMOVED || file->written.committed.state == FILE_LOST);
+    return file && file->written && file_has_no_name(written_file_facts(file->written).state);
 }
 
 static void set_committed(struct files *files, struct file *file, struct committed now)
 {
     const bool was_unnamed = is_unnamed(file);
-    written_changed(&files->written, &file->written, now);
+    if (file->written)
+        written_changed(files->written, file->written, now);
+    else
+        file->written = written_new_file(files->written, file, now);
     if (is_unnamed(file) != was_unnamed)
-        unnamed_room_count(&files->unnamed, file, was_unnamed ? 0 : data_size(file->written.committed.data));
+        unnamed_room_count(&files->unnamed, file, was_unnamed ? 0 : data_size(written_file_facts(file->written).data));
+}
+
+/* The tree knows the time of its last entry only. For an earlier commit, the file's ctime has to do. */
+static struct committed dated_file(const struct files *files, const struct state *state, uint64_t id,
+                                   struct committed missing)
+{
+    struct committed now = committed_of(state, id, missing);
+    if (now.mzxid == state_zxid(state))
+        now.wall_ns = time_plus(state_stamp_ns(state), -files->leader_ahead_ns);
+    return now;
+}
+
+/* The leader has stamped the request during its round trip. If equal clocks fit that, the clocks are trusted. */
+void files_compare_clocks(struct mount *mount, uint64_t zxid, uint64_t submitted_ns)
+{
+    const struct state *state = client_lock(mount->client);
+    const int64_t least_ns = time_plus(state_stamp_ns(state), -clock_wall_ns());
+    const int64_t most_ns = time_plus(least_ns, (int64_t)(clock_ns() - submitted_ns));
+    const int64_t known_ns = least_ns <= 0 && most_ns >= 0 ? 0 : mount->files->leader_ahead_ns;
+    if (zxid == state_zxid(state))
+        mount->files->leader_ahead_ns = known_ns < least_ns ? least_ns : known_ns > most_ns ? most_ns : known_ns;
+    client_unlock(mount->client);
 }
 
 /* A file that is open already follows the tree here too. No change reports that its content has been fetched, or that
@@ -231,7 +221,7 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
             HASH_ADD(hh, mount->files->table, ino, sizeof file->ino, file);
     }
     file->handles++;
-    set_committed(mount->files, file, is_text ? given : committed_of(state, id, given));
+    set_committed(mount->files, file, is_text ? given : dated_file(mount->files, state, id, given));
     files_unlock(mount);
     client_unlock(mount->client);
     return file;
@@ -241,7 +231,7 @@ static void follow_file(struct mount *mount, const struct state *state, struct f
 {
     const struct committed missing = {.state = lost ? FILE_LOST : FILE_REMOVED};
     if (file)
-        set_committed(mount->files, file, committed_of(state, file->id, missing));
+        set_committed(mount->files, file, dated_file(mount->files, state, file->id, missing));
 }
 
 void files_changed(struct mount *mount, const struct changes *changes)
@@ -271,7 +261,7 @@ bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **
     struct file *file = files_find(mount, ino);
     const bool open = is_unnamed(file);
     if (open) {
-        *last = data_ref(file->written.committed.data);
+        *last = data_ref(written_file_facts(file->written).data);
         HASH_DEL(files->table, file);
         file->ino = file->id = id;
         HASH_ADD(hh, files->table, ino, sizeof file->ino, file);
@@ -284,35 +274,37 @@ bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **
 
 /* --- questions --- */
 
-/* Returns a copy of the file's state, whose pointers must not be followed. Its generation is 0 if it is not open. */
-static struct written_file glance(struct files *files, fuse_ino_t ino)
+/* The data of the facts must not be used. A file that is not open has no facts that are true. */
+static struct file_facts glance(struct files *files, fuse_ino_t ino)
 {
     pthread_mutex_lock(&files->lock);
     const struct file *file = find_open(files, ino);
-    const struct written_file copy = file ? file->written : (struct written_file){0};
+    const struct file_facts facts = file ? written_file_facts(file->written) : (struct file_facts){0};
     pthread_mutex_unlock(&files->lock);
-    return copy;
+    return facts;
 }
 
 bool files_is_open(struct files *files, fuse_ino_t ino)
 {
-    return glance(files, ino).generation;
+    pthread_mutex_lock(&files->lock);
+    const bool is_open = find_open(files, ino);
+    pthread_mutex_unlock(&files->lock);
+    return is_open;
 }
 
 bool files_is_deleting(struct files *files, fuse_ino_t ino)
 {
-    return glance(files, ino).committed.state == FILE_DELETING;
+    return glance(files, ino).state == FILE_DELETING;
 }
 
 bool files_has_writers(struct files *files, fuse_ino_t ino)
 {
-    return glance(files, ino).writers;
+    return glance(files, ino).has_writers;
 }
 
 bool files_in_flux(struct files *files, fuse_ino_t ino)
 {
-    const struct written_file file = glance(files, ino);
-    return file.writers || file.behind || file.versions;
+    return glance(files, ino).in_flux;
 }
 
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
@@ -321,7 +313,7 @@ bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
     const struct file *file = find_open(files, ino);
     const bool unnamed = is_unnamed(file);
     if (unnamed)
-        *last = data_ref(file->written.committed.data);
+        *last = data_ref(written_file_facts(file->written).data);
     pthread_mutex_unlock(&files->lock);
     return unnamed;
 }
@@ -329,47 +321,28 @@ bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
 uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino)
 {
     files_lock(mount);
-    struct file *file = files_find(mount, ino);
-    const struct pending_version *version;
-    uint64_t content = file ? data_size(file->written.committed.data) : 0;
-    const uint64_t size = file ? written_kernel_size(&file->written, content) : 0;
-    DL_FOREACH((file ? file->written.versions : NULL), version)
-    {
-        content = number_max(content, data_size(version->stage.view));
-    }
+    const struct file *file = files_find(mount, ino);
+    const uint64_t size = file ? written_kernel_size(file->written) : 0;
     files_unlock(mount);
-    return size > content ? size : 0;
+    return size;
 }
 
-bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat)
+bool files_show(struct mount *mount, fuse_ino_t ino, struct node_stat *stat)
 {
-    struct family family;
-    struct file *file = files_enter(mount, ino, tid, KINSHIP_WHOLE, &family);
-    if (!file)
-        return false;
-    const bool differs = written_stat(&file->written, &family, stat);
-    files_leave(mount, file);
+    files_lock(mount);
+    const struct file *file = files_find(mount, ino);
+    const bool differs = file && written_stat(file->written, stat);
+    files_unlock(mount);
     return differs;
-}
-
-/* Returns false if no open file has content that a reader could keep. It looks at a few files only. */
-static bool has_reader(const struct files *files)
-{
-    enum { LOOKED_AT = 8 };
-    const struct file *file = files->table;
-    for (unsigned i = 0; file && i < LOOKED_AT && !data_size(file->written.committed.data); i++)
-        file = file->hh.next;
-    return file;
 }
 
 void files_locked(struct mount *mount, pid_t tid, bool certain)
 {
-    const bool matters = files_lock(mount)->behind || has_reader(mount->files);
-    files_unlock(mount);
-    if (!matters)
-        return;
-    const struct family family = family_read(mount, tid);
-    written_locked(files_lock(mount), &family, certain);
+    struct family family = family_of_thread(tid);
+    struct written *written = files_lock(mount);
+    if (written_facts(written).has_readers)
+        files_trace(mount, &family);
+    written_locked(written, &family, certain);
     files_unlock(mount);
 }
 
@@ -405,4 +378,10 @@ void files_wait_closing(struct files *files, fuse_ino_t ino)
         pthread_cond_timedwait(&files->released, &files->lock, &until);
     }
     pthread_mutex_unlock(&files->lock);
+}
+
+void files_wait_dropping(struct files *files, fuse_ino_t ino)
+{
+    if (glance(files, ino).doomed)
+        files_wait_closing(files, ino);
 }

@@ -15,11 +15,10 @@ struct files;
 
 /* The lock protects all fields. */
 struct file {
-    struct written_file written; /* It comes first, so that a pointer to it can be cast to the file. */
+    struct written_file *written;
     fuse_ino_t ino;
     uint64_t id; /* The znode that has the file's data. */
     unsigned handles;
-    bool paged;         /* The kernel has filled pages of it, so it may be mapped. */
     pid_t looked_up_by; /* The thread of the last lookup, until its next GETATTR. */
     /* If a close has left a commit to the RELEASE, calls that depend on it wait until this time (clock.h). Else 0. */
     uint64_t closing_ms;
@@ -37,16 +36,16 @@ void files_free(struct files *files);
 struct written *files_lock(struct mount *mount);
 void files_unlock(struct mount *mount);
 
-/* Which of other processes' versions make the caller's ancestors matter. */
-enum kinship { KINSHIP_WHOLE, KINSHIP_ANY };
-/* Adds ancestors to a family that begins with the caller's thread, if that can change what the machine decides about
- * the file. A NULL file stands for all files. The caller holds the lock, which is released while /proc is read, and
- * keeps the file open. */
-void files_trace(struct mount *mount, const struct file *file, enum kinship kinship, struct family *family);
 /* Returns the family that consists of one thread, which is empty for a thread that the mount cannot see. */
 struct family family_of_thread(pid_t tid);
-/* Reads the thread's process and its ancestors from /proc, unless it has just done so. */
-struct family family_read(struct mount *mount, pid_t tid);
+/* Makes such a family that of the thread's process, with all ancestors. The caller holds the lock, which is released
+ * while /proc is read. */
+void files_trace(struct mount *mount, struct family *family);
+/* Does so if the file has another process's version. A NULL file stands for all files. The caller keeps the file open.
+ */
+void files_trace_foreign(struct mount *mount, const struct file *file, struct family *family);
+/* Returns a thread's visit. With commit=0 there is no rewrite to wait for. */
+struct visit files_visit(const struct mount *mount, pid_t tid, bool may_wait, uint64_t began_ms);
 /* Returns an actor of the present moment, with an empty family. */
 struct actor actor_now(struct author author);
 
@@ -54,11 +53,10 @@ struct actor actor_now(struct author author);
 struct file *files_find(struct mount *mount, fuse_ino_t ino);
 struct written *files_machine(struct mount *mount);
 struct unnamed_room *files_unnamed_room(struct mount *mount);
-bool files_have_outputs(const struct mount *mount);
 void files_put(struct mount *mount, struct file *file); /* Gives up one count of `handles`. */
-/* Locks the files, and returns the open file with one more count and the caller's family. Returns NULL, without the
- * lock, if the inode is not open. files_leave gives up the count and the lock. */
-struct file *files_enter(struct mount *mount, fuse_ino_t ino, pid_t tid, enum kinship kinship, struct family *family);
+/* Locks the files, and returns the open file with one more count. Returns NULL, without the lock, if the inode is not
+ * open. files_leave gives up the count and the lock. */
+struct file *files_enter(struct mount *mount, fuse_ino_t ino);
 void files_leave(struct mount *mount, struct file *file);
 
 /* --- the table --- */
@@ -68,6 +66,9 @@ void files_leave(struct mount *mount, struct file *file);
 struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data *data);
 /* Applies the changes of an entry, or a new tree (`changes` NULL). The client thread calls it inside the gate. */
 void files_changed(struct mount *mount, const struct changes *changes);
+/* Compares the leader's clock with this host's. The client thread calls it with the zxid of a request that it has just
+ * applied, and with the clock_ns of that request's submission. */
+void files_compare_clocks(struct mount *mount, uint64_t zxid, uint64_t submitted_ns);
 /* Turns an unnamed file into the znode `id`. *last is its data so far (a reference for the caller). Returns false if
  * the file is no longer open. */
 bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last);
@@ -81,11 +82,11 @@ bool files_in_flux(struct files *files, fuse_ino_t ino);
 /* Returns whether a file is open and has no name. If so, *last is its data (a reference for the caller). */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 
-/* Returns written_kernel_size if that size lies beyond all content that the kernel's pages can get, and otherwise 0. */
+/* Returns written_kernel_size, or 0 if the file is not open. */
 uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino);
 
-/* Applies to *stat what the thread sees beyond the tree. Returns whether there is anything. */
-bool files_show(struct mount *mount, fuse_ino_t ino, pid_t tid, struct node_stat *stat);
+/* Applies to *stat what this host sees beyond the tree. Returns whether there is anything. */
+bool files_show(struct mount *mount, fuse_ino_t ino, struct node_stat *stat);
 /* Tells the machine that the thread's process has taken a lock (written_locked). */
 void files_locked(struct mount *mount, pid_t tid, bool certain);
 /* Serves the machine's timers. */
@@ -97,5 +98,7 @@ void files_set_closing(struct mount *mount, struct file *file, bool closing); /*
 /* Waits at most UNBORN_WAIT_MS from the close for the RELEASE of this inode, or of all inodes if it is 0. If none
  * comes, another process still has the descriptor. */
 void files_wait_closing(struct files *files, fuse_ino_t ino);
+/* Does the same if that RELEASE would drop a killed writer's buffer, which a read or write must not meet. */
+void files_wait_dropping(struct files *files, fuse_ino_t ino);
 
 #endif

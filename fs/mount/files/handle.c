@@ -2,13 +2,11 @@
 
 #include <stdlib.h>
 #include <uthash.h>
-#include <utlist.h>
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
-#include "fs/mount/files/last_close.h"
 #include "fs/mount/files/listing.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
@@ -53,9 +51,9 @@ static void destroy(struct handle *handle)
     struct mount *mount = handle->mount;
     if (handle->file) {
         struct written *written = files_lock(mount);
-        written_close(written, &handle->descriptor);
+        written_free_descriptor(written, handle->descriptor);
         if (handle->orphaned && handle->file->handles == 1) /* Nobody must open its empty content again. */
-            written_changed(written, &handle->file->written, (struct committed){.state = FILE_LOST});
+            written_changed(written, handle->file->written, (struct committed){.state = FILE_LOST});
         files_put(mount, handle->file);
         if (handle->opened)
             files_put(mount, handle->opened);
@@ -92,8 +90,7 @@ static struct handle *handle_add(struct mount *mount, struct handover_handle *le
     *slot = (struct slot){.fh = handle->fh, .handle = handle};
     HASH_ADD(hh, mount->handles->table, fh, sizeof slot->fh, slot);
     pthread_mutex_init(&handle->lock, NULL);
-    handle->number = NO_NUMBER;
-    handle->descriptor.bookmark = &left->bookmark;
+    handle->number = handle->place.number = NO_NUMBER;
     handle->control = control_is(handle->ino) ? control_kind(handle->ino) : CONTROL_NONE;
     handle->id = control_is(handle->ino) ? control_id(handle->ino) : znode_of(mount, handle->ino);
     return handle;
@@ -122,22 +119,35 @@ struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory)
 }
 
 /* Nobody else knows the fh yet, so the handle needs no lock. */
-bool handle_open(struct handle *handle, struct data *data, pid_t tid, bool creates)
+int handle_open(struct handle *handle, struct data *data, struct visit *visit)
 {
     struct mount *mount = handle->mount;
-    struct descriptor *descriptor = &handle->descriptor;
-    struct actor actor = descriptor->writes || creates ? actor_now(handle->author) : (struct actor){0};
-    handle->left->tgid = descriptor->opener;
-    handle->left->identity = handle->opener;
-    handle_mark(handle, HANDOVER_READS, descriptor->reads);
-    handle_mark(handle, HANDOVER_WRITES, descriptor->writes);
+    struct open_mode *mode = &handle->mode;
+    int code = ERR_OK;
+    handle->left->tgid = mode->opener;
+    handle->left->identity = handle->place.identity;
+    handle_mark(handle, HANDOVER_READS, mode->reads);
+    handle_mark(handle, HANDOVER_WRITES, mode->writes);
     handle->file = files_open(mount, handle->ino, handle->id, data);
-    struct written *written = handle_enter(handle, descriptor->reads ? tid : 0, KINSHIP_WHOLE, &actor.family);
-    const bool may = !descriptor->writes || handle->file->written.committed.state != FILE_DELETING;
-    descriptor->writes &= may;
-    written_open(written, &handle->file->written, descriptor, &actor, creates && may);
+    struct written *written = files_lock(mount);
+    struct written_file *file = handle->file->written;
+    if (mode->reads && visit->kind == VISIT_LOOKS && written_must_wait(written, file, visit)) {
+        files_trace(mount, &visit->family);
+        code = written_must_wait(written, file, visit) ? ERR_BUSY : ERR_OK;
+    }
+    if (mode->writes && written_file_facts(file).state == FILE_DELETING)
+        code = ERR_NO_NODE;
+    if (code != ERR_OK)
+        *mode = (struct open_mode){0};
+    handle->descriptor = written_open(written, file, handle, &handle->left->bookmark, mode, handle->author);
     files_unlock(mount);
-    return may;
+    return code;
+}
+
+struct handle *handle_next(const struct file *file, const struct handle *after)
+{
+    const struct descriptor *next = written_next_descriptor(file->written, after ? after->descriptor : NULL);
+    return next ? written_descriptor_facts(next).owner : NULL;
 }
 
 void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set)
@@ -233,10 +243,10 @@ bool handle_move(struct handle *handle, uint64_t id)
         return false;
     struct file *to = files_open(mount, inode_of(mount, id), id, NULL);
     struct written *written = files_lock(mount);
-    const enum file_state state = to->written.committed.state;
+    const enum file_state state = written_file_facts(to->written).state;
     const bool may = !handle->opened && (state == FILE_NAMED || state == FILE_UNBORN);
     if (may) {
-        written_move(written, &handle->descriptor, &to->written);
+        written_move(written, handle->descriptor, to->written);
         files_set_closing(mount, handle->file, false);
         handle->opened = handle->file;
         handle->file = to;
@@ -255,7 +265,7 @@ void handle_end_origin(struct handle *handle)
 {
     origin_free(handle->mount, handle->origin);
     handle->origin = NULL;
-    written_confirmed(files_lock(handle->mount), &handle->descriptor);
+    written_confirmed(files_lock(handle->mount), handle->descriptor);
     files_unlock(handle->mount);
 }
 
@@ -295,14 +305,12 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     handle->file = files_open(mount, handle->ino, handle->id, data);
     data_unref(data);
     handle->orphaned = !there;
-    handle->opener = left->identity;
-    handle->descriptor.opener = left->tgid;
-    handle->descriptor.reads = bits & HANDOVER_READS;
-    handle->descriptor.writes = bits & HANDOVER_WRITES;
-    /* A new file ends with the session in which it was created. */
-    left->bookmark.dirty |= left->bookmark.creates && !left->bookmark.unclosed && !session_lives;
-    const struct actor actor = actor_now(handle->author);
-    written_restore(files_lock(mount), &handle->file->written, &handle->descriptor, &actor);
+    handle->place.pid = left->tgid;
+    handle->place.identity = left->identity;
+    handle->mode =
+        (struct open_mode){.opener = left->tgid, .reads = bits & HANDOVER_READS, .writes = bits & HANDOVER_WRITES};
+    handle->descriptor = written_restore(files_lock(mount), handle->file->written, handle, &left->bookmark,
+                                         &handle->mode, session_lives);
     files_unlock(mount);
     if (bits & HANDOVER_LOCK_LOST || ((bits & HANDOVER_LOCKED) && !session_lives))
         handle_lose_lock(handle);
@@ -337,16 +345,13 @@ void handles_forget(struct mount *mount, uint64_t opener)
 /* Returns a handle of the inode with a reference, or NULL. */
 static struct handle *find_by_inode(struct mount *mount, fuse_ino_t ino, fuse_ino_t named)
 {
-    struct descriptor *descriptor;
     files_lock(mount);
     const struct file *file = files_find(mount, named);
-    DL_FOREACH((file ? file->written.descriptors : NULL), descriptor)
-    {
-        if (((struct handle *)descriptor)->ino == ino && handle_try_ref((struct handle *)descriptor))
-            break;
-    }
+    struct handle *handle = file ? handle_next(file, NULL) : NULL;
+    while (handle && !(handle->ino == ino && handle_try_ref(handle)))
+        handle = handle_next(file, handle);
     files_unlock(mount);
-    return (struct handle *)descriptor;
+    return handle;
 }
 
 bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last)

@@ -12,21 +12,15 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/processes/inquiry.h"
 
 struct listing;
 struct origin;
 
-/* Who has a writer's handle, as far as the closes have shown. */
-enum handle_user {
-    USED_BY_OPENER,
-    USED_BY_HEIRS,  /* The opener has closed it, but other processes may have got it from the opener. */
-    USED_BY_NOBODY, /* The last close is over, and the RELEASE is under way. */
-};
-
 struct handle {
-    /* It comes first, so that a pointer to it can be cast to the handle. The lock of file.h protects it, except for
-     * `opener`, which never changes. */
-    struct descriptor descriptor;
+    struct descriptor *descriptor; /* NULL for a directory. The lock of file.h protects its state. */
+    struct open_mode mode;         /* This and `place` never change after handle_open. */
+    struct open_place place;
     uint64_t fh;
     struct handover_handle *left; /* Its record in the handover, for the next worker. */
     struct mount *mount;
@@ -45,22 +39,13 @@ struct handle {
     _Atomic bool lock_lost; /* A lock was lost with its session, so all further writes and locks fail. */
     bool orphaned;          /* The file was removed, and its content was lost with a worker that was killed. */
 
-    /* Who uses it (last_close.h). */
-    uint64_t opener; /* The opener's identity (process.h), or 0 if it had already exited. */
-    /* If the opener is not known, the kernel's lock_owner of the descriptor table that closed the handle first. 0
-     * before that. */
-    uint64_t opener_table;
-    _Atomic(enum handle_user) user;
-    int number;       /* The number that its open returned (numbers.h), or NO_NUMBER. The lock of file.h protects it. */
-    pid_t newest_pid; /* The newest pid at the open. Only a younger process can have inherited the descriptor. */
-    pid_t writer;     /* The thread that wrote last, or 0. */
+    int number; /* Under which number a process was last known to have it, or NO_NUMBER. The lock of file.h protects it.
+                 */
+    pid_t writer;         /* The thread that wrote last, or 0. */
     struct author author; /* That thread's process, or else the opener. */
     /* The thread of the last write(2) or O_TRUNC. Once that call has ended, the kernel has invalidated its cached size
      * and times. 0 if there is none, or if a mapped page was written since. */
     pid_t voider;
-    unsigned stderr_checks; /* At how many writes it was checked whether the handle is a standard error. */
-    pid_t killed;           /* The process whose death has undone the handle's O_TRUNC, or 0. */
-    struct family closer;   /* Who closed it last while it held a lock and the mount had buffered writes. */
 };
 
 struct handles;
@@ -71,9 +56,13 @@ void handles_free(struct handles *handles);
 /* Creates a handle for an inode, with one reference for the table (handle_drop releases it). Returns NULL if
  * LIMIT_HANDLES are open. Unless it is a directory, handle_open must follow. */
 struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory);
-/* Gives a new handle its file and descriptor. The caller has set what written_open asks for. `data` is as for
- * files_open, and `tid` is the opening thread or 0. Returns false if a writer finds the file being deleted. */
-bool handle_open(struct handle *handle, struct data *data, pid_t tid, bool creates);
+/* Gives a new handle its file and descriptor. The caller has set `mode`. `data` is as for files_open. Returns ERR_OK,
+ * ERR_NO_NODE if a writer finds the file being deleted, or ERR_BUSY if a reader's visit has to wait. The caller closes
+ * the handle after an error. */
+int handle_open(struct handle *handle, struct data *data, struct visit *visit);
+/* Walks a file's handles in the order of their opens, under the lock of file.h. NULL is before the first and after the
+ * last. */
+struct handle *handle_next(const struct file *file, const struct handle *after);
 /* Returns the handle of an fh, locked and with a reference, or NULL. */
 struct handle *handle_lock(struct mount *mount, uint64_t fh);
 void handle_unlock(struct handle *handle); /* Also releases the reference. */
@@ -120,22 +109,18 @@ bool handle_lost(const struct handle *handle);
 /* Returns whether the ensemble's limit for files allows a file to go from one size to another. */
 bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after);
 
-/* Locks the files for a call through the handle, and fills in the caller's family. */
-struct written *handle_enter(struct handle *handle, pid_t tid, enum kinship kinship, struct family *family);
+/* Locks the files for a read through the handle, and completes the family of the caller's thread if that matters. */
+struct written *handle_enter(struct handle *handle, struct family *family);
 /* Returns the caller of a request that is about to change the file, and sets *size to the size that it finds. With
- * `empties`, the change is a truncation to zero. Here and in handle_write, `req` is NULL for a mapped page. */
+ * `empties`, the change is a truncation to zero. Here and in handle_edit, `req` is NULL for a mapped page. */
 struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size);
 /* Returns ERR_OK if `len` more bytes can be buffered while the file goes from one size to another. Otherwise it returns
  * TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES, unnamed_room.h), QUOTA, TREE_FULL, or the reason why nothing can be written.
  */
 int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uint64_t len);
-/* These buffer a change, with the results of handle_may_write. handle_empty is for O_TRUNC. */
-int handle_write(struct handle *handle, fuse_req_t req, uint64_t offset, struct bytes bytes);
-int handle_resize(struct handle *handle, fuse_req_t req, uint64_t size);
-int handle_empty(struct handle *handle, fuse_req_t req);
-
-/* Moves the descriptor on if a child of its opener has replaced the file and has ended: a process sees what the
- * programs that it has run have left. The caller holds the lock of file.h, and needs none of the handle. */
-void descriptor_follow_child(struct written *written, struct descriptor *descriptor, const struct family *family);
+/* Buffers a PUT, a TRUNCATE or a GROW, with the results of handle_may_write. commits_run must follow. */
+int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit);
+/* Does the same for O_TRUNC. Returns ERR_BUSY if the visit has to wait. */
+int handle_empty(struct handle *handle, fuse_req_t req, struct visit *visit);
 
 #endif

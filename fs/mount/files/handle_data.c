@@ -1,7 +1,4 @@
 /* Checks the changes that are made through a handle, and passes them to the state machine. */
-#include <errno.h>
-#include <signal.h>
-
 #include "fs/mount/files/handle.h"
 #include "fs/mount/processes/author.h"
 #include "proto/base/number.h"
@@ -15,25 +12,19 @@ bool handle_has_data(const struct handle *handle)
 bool handle_file_is_paged(const struct handle *handle)
 {
     files_lock(handle->mount);
-    const bool paged = handle->file->paged;
+    const bool paged = written_file_facts(handle->file->written).paged;
     files_unlock(handle->mount);
     return paged;
 }
 
 /* --- callers --- */
 
-struct written *handle_enter(struct handle *handle, pid_t tid, enum kinship kinship, struct family *family)
+struct written *handle_enter(struct handle *handle, struct family *family)
 {
     struct written *written = files_lock(handle->mount);
-    *family = family_of_thread(tid);
-    files_trace(handle->mount, handle->file, kinship, family);
+    if (written_read_needs_family(handle->descriptor, family))
+        files_trace(handle->mount, family);
     return written;
-}
-
-void descriptor_follow_child(struct written *written, struct descriptor *descriptor, const struct family *family)
-{
-    if (descriptor->bookmark->replaced_by && kill(descriptor->bookmark->replaced_by, 0) && errno == ESRCH)
-        written_move_on(written, descriptor, family);
 }
 
 /* The author is looked up once for each version and writer. That notices an execve between the open and the write, as
@@ -43,26 +34,25 @@ static void note_author(struct handle *handle, fuse_req_t req)
 {
     const pid_t tid = req ? fuse_req_ctx(req)->pid : 0;
     files_lock(handle->mount);
-    const bool begins = written_state(&handle->descriptor) != PENDING_WRITTEN;
+    const bool begins = !written_descriptor_facts(handle->descriptor).buffers;
     files_unlock(handle->mount);
     if (tid && (tid != handle->writer || begins))
         handle->author = author_of(req);
     handle->writer = tid;
 }
 
-/* The other descriptors of a file that is emptied or scanned may belong to the caller's ancestors. */
 struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size)
 {
-    struct family family;
     note_author(handle, req);
-    const pid_t pid = handle->writer && handle->author.pid != AUTHOR_PID_UNKNOWN ? (pid_t)handle->author.pid : 0;
-    handle_enter(handle, pid, empties ? KINSHIP_ANY : KINSHIP_WHOLE, &family);
-    const struct descriptor *first = handle->file->written.descriptors;
-    const bool needs_ancestors = first->next && family.count == 1 && (empties || written_is_scanned(first->file));
-    *size = written_size(&handle->descriptor, &family);
-    files_unlock(handle->mount);
     struct actor actor = actor_now(handle->author);
-    actor.family = needs_ancestors ? family_read(handle->mount, pid) : family;
+    actor.family =
+        family_of_thread(handle->writer && handle->author.pid != AUTHOR_PID_UNKNOWN ? (pid_t)handle->author.pid : 0);
+    files_lock(handle->mount);
+    if (written_change_needs_family(handle->descriptor, &actor.family, empties))
+        files_trace(handle->mount, &actor.family);
+    *size = written_size(handle->descriptor);
+    files_unlock(handle->mount);
+    actor.is_page = !req;
     actor.is_user = handle->author.uid != 0 || (req && fuse_req_ctx(req)->uid != 0);
     return actor;
 }
@@ -112,7 +102,7 @@ static int take_unnamed_room(struct handle *handle, uint64_t before, uint64_t af
 {
     struct mount *mount = handle->mount;
     files_lock(mount);
-    const bool fits = unnamed_room_take(files_unnamed_room(mount), handle->file, handle->descriptor.opener,
+    const bool fits = unnamed_room_take(files_unnamed_room(mount), handle->file, handle->mode.opener,
                                         len ? number_max(before, after) : after);
     files_unlock(mount);
     return fits ? ERR_OK : ERR_NO_SPACE;
@@ -123,10 +113,10 @@ int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uin
 {
     struct mount *mount = handle->mount;
     struct written *written = files_lock(mount);
-    int code = handle->descriptor.writes ? written_report(written, &handle->descriptor) : ERR_INVALID;
-    const enum file_state state = handle->file->written.committed.state;
-    const bool is_unnamed = state == FILE_REMOVED || state == FILE_LOST;
-    const bool has_room = written->bytes + len <= LIMIT_STAGED_BYTES;
+    int code =
+        written_descriptor_facts(handle->descriptor).writes ? written_report(written, handle->descriptor) : ERR_INVALID;
+    const bool is_unnamed = file_has_no_name(written_file_facts(handle->file->written).state);
+    const bool has_room = written_facts(written).bytes + len <= LIMIT_STAGED_BYTES;
     files_unlock(mount);
     if (code != ERR_OK)
         return code;
@@ -150,47 +140,38 @@ int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uin
 
 /* --- changes. A commit may fail between the check and the input, so each looks at the error again. --- */
 
-int handle_write(struct handle *handle, fuse_req_t req, uint64_t offset, struct bytes bytes)
+int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit)
 {
-    struct descriptor *descriptor = &handle->descriptor;
+    struct descriptor *descriptor = handle->descriptor;
     uint64_t size;
-    const struct actor actor = handle_actor(handle, req, false, &size);
-    int code = handle_may_write(handle, size, offset + bytes.len, bytes.len);
+    const struct actor actor = handle_actor(handle, req, edit.kind == EDIT_TRUNCATE && !edit.offset, &size);
+    int code = handle_may_write(handle, size, edit.offset + edit.data.len, edit.data.len);
     struct written *written = files_lock(handle->mount);
     if (code == ERR_OK)
         code = written_report(written, descriptor);
     if (code == ERR_OK)
-        code = written_write(written, descriptor, &actor, offset, bytes);
-    if (code != ERR_OK)
+        code = edit.kind == EDIT_PUT    ? written_write(written, descriptor, &actor, edit.offset, edit.data)
+               : edit.kind == EDIT_GROW ? written_grow(written, descriptor, &actor, edit.offset)
+                                        : written_resize(written, descriptor, &actor, edit.offset);
+    if (code != ERR_OK && edit.kind == EDIT_PUT)
         written_refused(written, descriptor, code);
     files_unlock(handle->mount);
     return code;
 }
 
-int handle_resize(struct handle *handle, fuse_req_t req, uint64_t size)
-{
-    uint64_t before;
-    const struct actor actor = handle_actor(handle, req, !size, &before);
-    int code = handle_may_write(handle, before, size, 0);
-    struct written *written = files_lock(handle->mount);
-    if (code == ERR_OK)
-        code = written_report(written, &handle->descriptor);
-    if (code == ERR_OK)
-        code = written_resize(written, &handle->descriptor, &actor, size);
-    files_unlock(handle->mount);
-    return code;
-}
-
-int handle_empty(struct handle *handle, fuse_req_t req)
+int handle_empty(struct handle *handle, fuse_req_t req, struct visit *visit)
 {
     uint64_t before;
     const struct actor actor = handle_actor(handle, req, true, &before);
     int code = handle_may_write(handle, 0, 0, 0);
     struct written *written = files_lock(handle->mount);
+    visit->family = actor.family;
     if (code == ERR_OK)
-        code = written_report(written, &handle->descriptor);
+        code = written_report(written, handle->descriptor);
+    if (code == ERR_OK && written_must_wait(written, handle->file->written, visit))
+        code = ERR_BUSY;
     if (code == ERR_OK)
-        written_empty(written, &handle->descriptor, &actor);
+        written_empty(written, handle->descriptor, &actor, visit->thread);
     files_unlock(handle->mount);
     return code;
 }

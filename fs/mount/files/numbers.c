@@ -1,94 +1,212 @@
 #include "fs/mount/files/numbers.h"
 
-#include <utlist.h>
+#include <stdlib.h>
 
-#include "fs/mount/processes/fdtable.h"
-#include "proto/base/number.h"
+#include "proto/base/memory.h"
 
-/* /proc does not list the number that the open has reserved. */
-static int lowest_free(struct fdtable *table)
+static bool is_closed(const struct handle *handle)
 {
-    int fd = 0;
-    fdtable_rewind(table);
-    while (fd < (int)LIMIT_RANKED_FILES && fdtable_next(table) == fd)
-        fd++;
-    return fd && fd < (int)LIMIT_RANKED_FILES ? fd : NO_NUMBER;
+    return written_descriptor_facts(handle->descriptor).user != USED_BY_OPENER;
 }
 
-void numbers_note(struct handle *handle, struct fdtable *opener)
+/* A program that reads a file again and again has its last handle until the RELEASE, and must not pay for that. */
+static bool may_be_mistaken(const struct handle *handle)
+{
+    if (written_file_facts(handle->file->written).has_older)
+        return true;
+    for (const struct handle *other = NULL; (other = handle_next(handle->file, other));)
+        if (other != handle && !other->mode.writes && other->mode.opener == handle->mode.opener &&
+            (other->number != NO_NUMBER || !is_closed(other)))
+            return true;
+    return false;
+}
+
+void numbers_note(struct handle *handle, pid_t tid)
 {
     files_lock(handle->mount);
-    const bool is_alone = !handle->file->written.descriptors->next;
+    const bool is_needed = may_be_mistaken(handle);
     files_unlock(handle->mount);
-    if (is_alone)
+    if (!is_needed)
         return;
-    const int number = lowest_free(opener);
+    const int number = inquire_number(handle->mount->fdtables, tid);
     files_lock(handle->mount);
     handle->number = number;
     files_unlock(handle->mount);
 }
 
-/* Returns the descriptor that the nearest member of the family has last opened under this number, or NULL. */
-static struct descriptor *opened_as(const struct file *file, const struct family *family, int fd)
-{
-    struct descriptor *descriptor, *last = NULL;
-    for (unsigned i = 0; i < family->count && !last; i++) {
-        DL_FOREACH(file->written.descriptors, descriptor)
-        {
-            if (descriptor->opener == family->pids[i] && ((struct handle *)descriptor)->number == fd)
-                last = descriptor;
-        }
-    }
-    return last;
-}
+/* --- the readers that a process may have --- */
 
-/* The open files of a process, by their ranks, whose descriptors are known from their numbers. */
-struct known {
-    struct descriptor *of[NUMBERED_MAX];
+struct candidate {
+    struct handle *handle;
+    unsigned distance; /* The lower it is, the more likely the process has this reader. */
+    size_t age;        /* Its place in the order of the opens. */
 };
 
-static bool has_rank(const struct known *known, const struct descriptor *descriptor)
+struct candidates {
+    struct candidate *list;
+    size_t count, room;
+};
+
+static int by_distance(const void *one, const void *other)
 {
-    for (unsigned rank = 0; rank < NUMBERED_MAX; rank++)
-        if (known->of[rank] == descriptor)
-            return true;
-    return false;
+    const struct candidate *first = one, *second = other;
+    if (first->distance != second->distance)
+        return first->distance < second->distance ? -1 : 1;
+    return first->age < second->age ? 1 : -1;
 }
 
-/* Counts the process's descriptors that are not known, and sets *chosen to the one of this rank, or else to the
- * newest. */
-static unsigned count_unknown(const struct file *file, const struct known *known, pid_t opener, unsigned rank,
-                              struct descriptor **chosen)
+static int by_age(const void *one, const void *other)
 {
-    struct descriptor *descriptor;
-    unsigned count = 0;
-    DL_FOREACH(file->written.descriptors, descriptor)
-    {
-        if (descriptor->opener == opener && !has_rank(known, descriptor) && count++ <= rank)
-            *chosen = descriptor;
-    }
-    return count;
+    return ((const struct candidate *)one)->age < ((const struct candidate *)other)->age ? -1 : 1;
 }
 
-struct descriptor *numbers_find(const struct file *file, const struct family *family, const struct numbered *numbered)
+/* A process has its own readers, or those of an ancestor. It can also have one that its opener has closed, as a daemon
+ * does whose parent has ended. */
+static struct candidates find_candidates(const struct file *file, const struct family *family)
 {
-    struct known known = {0};
-    unsigned rank = numbered->rank, count = numbered->count;
-    struct descriptor *chosen = numbered->fd == NO_NUMBER ? NULL : opened_as(file, family, numbered->fd);
-    for (unsigned i = 0; i < numbered->listed && count && !chosen; i++) {
-        const unsigned its = numbered->list[i].rank;
-        if (known.of[its] || !(known.of[its] = opened_as(file, family, numbered->list[i].fd)))
+    struct candidates found = {0};
+    for (struct handle *handle = NULL; (handle = handle_next(file, handle));) {
+        const unsigned place = family_place(family, handle->mode.opener);
+        if (handle->mode.writes)
             continue;
-        chosen = its == numbered->rank ? known.of[its] : NULL;
-        rank -= its < numbered->rank;
-        count--;
+        found.list = mem_reserve(found.list, &found.room, found.count + 1, sizeof *found.list);
+        found.list[found.count] =
+            (struct candidate){handle, 2 * place + (is_closed(handle) == (place < family->count)), found.count};
+        found.count++;
     }
-    /* Inherited descriptors were opened first. Without a count, the newest descriptor is the best guess. */
-    for (unsigned i = 0; i < family->count && !chosen; i++) {
-        const unsigned own = count_unknown(file, &known, family->pids[i], UINT32_MAX, &chosen);
-        const unsigned inherited = count > own ? count - own : 0;
-        if (count)
-            count_unknown(file, &known, family->pids[i], rank - (unsigned)number_min(rank, inherited), &chosen);
+    if (found.count)
+        qsort(found.list, found.count, sizeof *found.list, by_distance);
+    return found;
+}
+
+/* Returns the reader that the nearest member of the family has last opened under this number. Without one, it returns
+ * the only reader of the family or of the file, or NULL. */
+static struct handle *find_noted(const struct file *file, const struct family *family, int fd)
+{
+    struct handle *noted = NULL, *related = NULL, *any = NULL;
+    unsigned nearest = family->count, relatives = 0, readers = 0;
+    for (struct handle *handle = NULL; (handle = handle_next(file, handle));) {
+        const unsigned place = family_place(family, handle->mode.opener);
+        if (handle->mode.writes)
+            continue;
+        readers++;
+        any = handle;
+        if (place == family->count)
+            continue;
+        relatives++;
+        related = handle;
+        if (handle->number == fd && place <= nearest) {
+            nearest = place;
+            noted = handle;
+        }
     }
-    return chosen;
+    /* A number that is noted for the only relative and differs from this one means a duplicate or a second reader. */
+    return noted ? noted : readers == 1 ? any : relatives == 1 && related->number == NO_NUMBER ? related : NULL;
+}
+
+/* --- matching all readers of a process with its table --- */
+
+struct matching {
+    struct numbered *list;
+    size_t count;
+    struct handle **handles; /* For each entry of the list that is its own original. */
+};
+
+static int has_number(const void *fd, const void *entry)
+{
+    return *(const int *)fd - ((const struct numbered *)entry)->fd;
+}
+
+/* Returns where the handle of a number belongs, or NULL if the number is none of the file's. */
+static struct handle **match_of(const struct matching *matching, int fd)
+{
+    const struct numbered *entry = bsearch(&fd, matching->list, matching->count, sizeof *entry, has_number);
+    if (entry)
+        entry = bsearch(&entry->original, matching->list, matching->count, sizeof *entry, has_number);
+    return entry ? &matching->handles[entry - matching->list] : NULL;
+}
+
+static bool lacks_handle(const struct matching *matching, size_t at)
+{
+    return matching->list[at].fd == matching->list[at].original && !matching->handles[at];
+}
+
+/* The numbers are noted, so that the next fstat(2) of any of these descriptors needs no look at the table. */
+static void match_readers(const struct matching *matching, struct candidates *found, const struct family *family)
+{
+    size_t left = 0, lacking = 0;
+    for (const struct candidate *each = found->list; each < found->list + found->count; each++) {
+        struct handle **match = each->distance <= 2 * family->count ? match_of(matching, each->handle->number) : NULL;
+        if (match && !*match)
+            *match = each->handle;
+        else
+            found->list[left++] = *each;
+    }
+    for (size_t at = 0; at < matching->count; at++)
+        lacking += lacks_handle(matching, at);
+    left = left < lacking ? left : lacking;
+    qsort(found->list, left, sizeof *found->list, by_age);
+    for (size_t at = 0, next = 0; at < matching->count && next < left; at++) {
+        if (!lacks_handle(matching, at))
+            continue;
+        matching->handles[at] = found->list[next++].handle;
+        matching->handles[at]->number = matching->list[at].fd;
+    }
+}
+
+static struct handle *find_by_order(struct mount *mount, const struct file *file, const struct visit *visit, int fd)
+{
+    struct matching matching;
+    struct handle *handle = NULL;
+    const fuse_ino_t ino = file->ino;
+    files_unlock(mount);
+    matching.count = inquire_readers(mount->fdtables, visit->thread, ino, mount->device, &matching.list);
+    matching.handles = (struct handle **)mem_new((matching.count + 1) * sizeof(struct handle *));
+    files_lock(mount);
+    struct candidates found = find_candidates(file, &visit->family);
+    struct handle **match = matching.count && found.count ? match_of(&matching, fd) : NULL;
+    if (match) {
+        match_readers(&matching, &found, &visit->family);
+        handle = *match;
+    }
+    if (handle)
+        handle->number = fd;
+    free(found.list);
+    free(matching.list);
+    free((void *)matching.handles);
+    return handle;
+}
+
+/* A writable descriptor must never be told an old size, so a family that has one gets no guess. */
+static struct handle *find_newest(const struct file *file, const struct family *family)
+{
+    struct handle *newest = NULL;
+    for (struct handle *handle = NULL; (handle = handle_next(file, handle));) {
+        if (!family_has(family, handle->mode.opener))
+            continue;
+        if (handle->mode.writes)
+            return NULL;
+        newest = handle;
+    }
+    return newest;
+}
+
+struct descriptor *numbers_find(struct mount *mount, const struct file *file, const struct visit *visit, int fd,
+                                uint64_t *position)
+{
+    const struct handle *handle = NULL;
+    *position = 0;
+    if (fd == NO_NUMBER) {
+        handle = find_newest(file, &visit->family);
+        return handle ? handle->descriptor : NULL;
+    }
+    files_unlock(mount);
+    const enum answer reads = inquire_read_only(mount->fdtables, visit->thread, fd, position);
+    files_lock(mount);
+    if (reads != ANSWER_YES)
+        return NULL;
+    handle = find_noted(file, &visit->family, fd);
+    if (!handle)
+        handle = find_by_order(mount, file, visit, fd);
+    return handle ? handle->descriptor : NULL;
 }

@@ -19,10 +19,11 @@ void unnamed_room_count(struct unnamed_room *room, struct file *file, uint64_t b
 /* Each process may have one file of the largest size. */
 static bool holds_much(const struct unnamed_room *room, pid_t opener, uint64_t growth)
 {
-    const struct descriptor *descriptor;
     uint64_t held = growth;
     for (const struct file *file = room->files; file && held <= LIMIT_FILE_BYTES; file = file->unnamed_next) {
-        DL_SEARCH_SCALAR(file->written.descriptors, descriptor, opener, opener);
+        const struct descriptor *descriptor = written_next_descriptor(file->written, NULL);
+        while (descriptor && written_descriptor_facts(descriptor).opener != opener)
+            descriptor = written_next_descriptor(file->written, descriptor);
         held += descriptor ? file->unnamed_bytes : 0;
     }
     return held > LIMIT_FILE_BYTES;

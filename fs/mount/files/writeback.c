@@ -11,18 +11,18 @@
 #include "replica/os/signals.h"
 
 struct writeback {
-    void (*commit)(struct mount *mount);
+    void (*commit)(struct mount *mount, bool stopping);
     struct mount *mount;
     pthread_mutex_t lock;
     pthread_cond_t changed;
     uint64_t due_ms;          /* When to call `commit`, or UINT64_MAX. */
-    struct alarm *alarms;     /* Unordered. Each waiting open has one, as has each close that waits for a majority. */
+    struct alarm *alarms;     /* Unordered. Each close that waits for a majority has one. */
     uint64_t sleeps_until_ms; /* 0 while the thread is awake. */
     bool started, stopping;
     pthread_t thread;
 };
 
-struct writeback *writeback_new(void (*commit)(struct mount *mount), struct mount *mount)
+struct writeback *writeback_new(void (*commit)(struct mount *mount, bool stopping), struct mount *mount)
 {
     struct writeback *writeback = mem_new(sizeof *writeback);
     writeback->commit = commit;
@@ -61,20 +61,6 @@ void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm)
         alarm->ring(alarm, true);
 }
 
-void writeback_wake(struct writeback *writeback, uint64_t ino)
-{
-    struct alarm *alarm;
-    pthread_mutex_lock(&writeback->lock);
-    DL_FOREACH(writeback->alarms, alarm)
-    {
-        if (alarm->ino != ino)
-            continue;
-        alarm->due_ms = 0;
-        pthread_cond_signal(&writeback->changed);
-    }
-    pthread_mutex_unlock(&writeback->lock);
-}
-
 /* Returns the alarm that is due first, or NULL. The caller holds the lock. */
 static struct alarm *first_alarm(const struct writeback *writeback)
 {
@@ -87,19 +73,10 @@ static struct alarm *first_alarm(const struct writeback *writeback)
     return first;
 }
 
-/* Runs an alarm's callback. The caller holds the lock, which is released meanwhile. The alarm stays in the list during
- * the callback, so that no writeback_wake is missed. */
+/* Runs an alarm's callback. The caller holds the lock, which is released meanwhile. */
 static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
 {
     const bool stopping = writeback->stopping;
-    alarm->due_ms = UINT64_MAX;
-    pthread_mutex_unlock(&writeback->lock);
-    const uint64_t later_ms = alarm->put_off && !stopping ? alarm->put_off(alarm) : 0;
-    pthread_mutex_lock(&writeback->lock);
-    if (later_ms) {
-        alarm->due_ms = number_min(alarm->due_ms, later_ms);
-        return;
-    }
     DL_DELETE(writeback->alarms, alarm);
     pthread_mutex_unlock(&writeback->lock);
     alarm->ring(alarm, stopping);
@@ -129,7 +106,7 @@ static void *run_writeback(void *arg)
         if (writeback->due_ms <= clock_ms()) {
             writeback->due_ms = UINT64_MAX;
             pthread_mutex_unlock(&writeback->lock);
-            writeback->commit(writeback->mount);
+            writeback->commit(writeback->mount, false);
             pthread_mutex_lock(&writeback->lock);
         } else if (alarm && alarm->due_ms <= clock_ms()) {
             serve_alarm(writeback, alarm);
@@ -140,6 +117,7 @@ static void *run_writeback(void *arg)
     while (writeback->alarms)
         serve_alarm(writeback, writeback->alarms);
     pthread_mutex_unlock(&writeback->lock);
+    writeback->commit(writeback->mount, true);
     return NULL;
 }
 

@@ -12,8 +12,8 @@
 struct mount;
 struct writeback;
 
-/* The thread calls `commit` at the time that writeback_schedule has set. */
-struct writeback *writeback_new(void (*commit)(struct mount *mount), struct mount *mount);
+/* The thread calls `commit` at the time that writeback_schedule has set, and a last time when it stops. */
+struct writeback *writeback_new(void (*commit)(struct mount *mount, bool stopping), struct mount *mount);
 void writeback_free(struct writeback *writeback);  /* The thread must be stopped. */
 bool writeback_start(struct writeback *writeback); /* Returns false if the thread cannot start. */
 void writeback_stop(struct writeback *writeback);
@@ -21,12 +21,9 @@ void writeback_stop(struct writeback *writeback);
 /* Sets that time (CLOCK_MONOTONIC), in place of any earlier setting. */
 void writeback_schedule(struct writeback *writeback, uint64_t due_ms);
 
-/* Other work that waits for a time or for a commit. The thread calls both functions without a lock. */
+/* Other work that waits for a time. The thread calls its function without a lock. */
 struct alarm {
     uint64_t due_ms; /* when the commit is due, on CLOCK_MONOTONIC; 0: at once */
-    uint64_t ino;    /* writeback_wake of this inode makes the alarm due; 0: none does */
-    /* Returns a later time at which the alarm is due again, or 0 to let it ring. NULL: it rings when it is due. */
-    uint64_t (*put_off)(struct alarm *alarm);
     /* Called once, and may free the alarm. `stopping` means that the mount is ending before the alarm was due. */
     void (*ring)(struct alarm *alarm, bool stopping);
     struct alarm *prev, *next;
@@ -34,7 +31,5 @@ struct alarm {
 
 /* Borrows the alarm until it rings. After writeback_stop it rings at once, in the caller's thread. */
 void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm);
-/* Makes the alarms of an inode due, because writes to it were committed or dropped. */
-void writeback_wake(struct writeback *writeback, uint64_t ino);
 
 #endif

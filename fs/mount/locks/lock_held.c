@@ -72,8 +72,8 @@ int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t as
 {
     *holders = (struct lock_holders){0};
     int code = holders_note(locks->mount, asker, 0, ASKS, &holders->asker);
-    if (code != ERR_TOO_MANY && handle->opener)
-        code = holders_note(locks->mount, handle->descriptor.opener, handle->opener, ASKS, &holders->opener);
+    if (code != ERR_TOO_MANY && handle->place.identity)
+        code = holders_note(locks->mount, handle->mode.opener, handle->place.identity, ASKS, &holders->opener);
     if (code != ERR_TOO_MANY)
         return ERR_OK; /* a process that has ended or is invisible here cannot be fenced */
     lock_holders_drop(locks, holders);
@@ -118,8 +118,8 @@ void held_lock_grant(struct locks *locks, struct held_lock *held_lock, struct lo
         left->asker = holders_process(locks->mount, held_lock->holders.asker, &left->asker_identity);
     handle_mark(held_lock->handle, HANDOVER_LOCKED, true);
     /* A database locks one file and reads another, so all descriptors of these processes move on. */
-    files_locked(locks->mount, held_lock->handle->descriptor.opener, true);
-    if (held_lock->holders.asker && left->asker != held_lock->handle->descriptor.opener)
+    files_locked(locks->mount, held_lock->handle->mode.opener, true);
+    if (held_lock->holders.asker && left->asker != held_lock->handle->mode.opener)
         files_locked(locks->mount, left->asker, true);
 }
 

@@ -44,8 +44,8 @@ static struct lock_holders find_holders(struct locks *locks, const struct handle
         lock_holders_note(locks, handle, (pid_t)info->pid, &holders);
     else if (left->asker && left->asker == (pid_t)info->pid)
         holders_note(locks->mount, left->asker, left->asker_identity, ASKS, &holders.asker);
-    if (!info->waiting && handle->opener)
-        holders_note(locks->mount, handle->descriptor.opener, handle->opener, ASKS, &holders.opener);
+    if (!info->waiting && handle->place.identity)
+        holders_note(locks->mount, handle->mode.opener, handle->place.identity, ASKS, &holders.opener);
     return holders;
 }
 

@@ -9,8 +9,8 @@
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/ops/common/access.h"
-#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/retry.h"
+#include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -156,8 +156,8 @@ static bool may_judge_by_old(fuse_req_t req, const struct node_stat *stat)
 {
     struct mount *mount = mount_of(req);
     return mount->kernel_permissions && fuse_req_ctx(req)->uid != 0 && !inodes_told_access(mount->inodes, stat) &&
-           !files_in_flux(mount->files, inode_of(mount, stat->id)) && caller_open_rights(fuse_req_ctx(req)->pid) > 0 &&
-           retry_peek(req, stat->id) == RETRY_NONE;
+           !files_in_flux(mount->files, inode_of(mount, stat->id)) &&
+           inquire_opens(fuse_req_ctx(req)->pid, &(int){0}) == ANSWER_YES && retry_peek(req, stat->id) == RETRY_NONE;
 }
 
 bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call))
@@ -171,10 +171,12 @@ bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(str
     }
     if (!doubted || !would_refuse(req, &stat, doubted))
         return false;
-    const int rights = caller_open_rights(fuse_req_ctx(req)->pid);
-    if (!would_refuse(req, &stat, (rights < 0 ? R_OK : rights) & doubted))
+    int flags = O_RDONLY;
+    const enum answer opens = inquire_opens(fuse_req_ctx(req)->pid, &flags);
+    if (!would_refuse(req, &stat, (opens == ANSWER_NO ? 0 : access_of_flags(flags)) & doubted))
         return false;
-    struct trail trail = {.began_ms = trail_start_ms(), .repeated = rights <= 0 || retry_peek(req, id) != RETRY_NONE};
+    struct trail trail = {.began_ms = trail_start_ms(),
+                          .repeated = opens != ANSWER_YES || retry_peek(req, id) != RETRY_NONE};
     end_trail(mount, &trail, id);
     struct call *call = call_new(req, finish_refusal_sync);
     call->copy = mem_copy(&trail, sizeof trail);
@@ -245,7 +247,7 @@ static enum missing judge_by_call(pid_t tid)
     char state[2];
     if (process_file(tid, "syscall", state, sizeof state) && state[0] == 'r')
         return MISSING_UNDECIDED;
-    return caller_retry(tid) == CALLER_RETRIES ? MISSING_STALE : MISSING_HERE;
+    return inquire_fails_if_stale(tid) == ANSWER_NO ? MISSING_STALE : MISSING_HERE;
 }
 
 /* The kernel repeats a call once, so a second ESTALE would reach the program. The exception is a name that the kernel

@@ -47,8 +47,8 @@ static void give_birth(fuse_req_t req, struct handle *handle)
 {
     struct mount *mount = mount_of(req);
     struct written *written = files_lock(mount);
-    struct written_file *file = handle->descriptor.file;
-    const bool unborn = file->committed.state == FILE_UNBORN;
+    struct written_file *file = handle->file->written;
+    const bool unborn = written_file_facts(file).state == FILE_UNBORN;
     files_unlock(mount);
     if (!unborn)
         return;
@@ -101,7 +101,7 @@ static void ask_committed(struct call *call)
 static void await_writes(struct written *written, struct call *call)
 {
     struct actor actor = {.family = family_of_thread(fuse_req_ctx(call->req)->pid)};
-    files_trace(call->mount, NULL, KINSHIP_ANY, &actor.family);
+    files_trace_foreign(call->mount, NULL, &actor.family);
     written_announce(written, &(struct announcement){.releases = true}, &actor, &call->waiter);
 }
 
@@ -112,6 +112,8 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     struct mount *mount = handle->mount;
     const struct op_unlock held = lock_unlock_of(op);
     const bool releases = !op->exclusive && locks_hold(mount->locks, &held);
+    written_locks(files_lock(mount), handle->descriptor);
+    files_unlock(mount);
     if (!handle->origin && !releases) {
         submit_lock(handle, req, op);
         return;
@@ -123,9 +125,9 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     struct written *written = files_lock(mount);
     if (releases)
         await_writes(written, call);
-    if (handle->origin && handle->descriptor.error)
-        call->waiter.code = written_report(written, &handle->descriptor);
-    written_confirm(written, &handle->descriptor, &call->waiter);
+    if (handle->origin && written_descriptor_facts(handle->descriptor).error)
+        call->waiter.code = written_report(written, handle->descriptor);
+    written_confirm(written, handle->descriptor, &call->waiter);
     if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
         pthread_mutex_unlock(&handle->lock);
         commits_await(call);

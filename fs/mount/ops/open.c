@@ -14,7 +14,6 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/author.h"
-#include "fs/mount/processes/fdtable.h"
 
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
  * It is opened for writing only if the path is current: the file was then removed during the call, which can happen on
@@ -60,13 +59,13 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
 static bool has_room_to_open(const struct handle *handle)
 {
     files_lock(handle->mount);
-    const bool has_room = unnamed_room_allows_open(files_unnamed_room(handle->mount), handle->descriptor.opener);
+    const bool has_room = unnamed_room_allows_open(files_unnamed_room(handle->mount), handle->mode.opener);
     files_unlock(handle->mount);
     return has_room || !handle_has_data(handle);
 }
 
 /* Makes a handle for the file that was found. */
-static int make_handle(fuse_req_t req, struct opening *opening, struct data *data)
+static int make_handle(fuse_req_t req, struct opening *opening, struct data *data, struct visit *visit)
 {
     struct mount *mount = mount_of(req);
     struct fuse_file_info *fi = &opening->fi;
@@ -79,34 +78,41 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
         handle->author = author_of(req);
     handle->origin = opening->origin;
     opening->origin = NULL;
-    struct fdtable *opener = fdtables_take_of_thread(mount->fdtables, tid);
-    handle->descriptor.opener = fdtable_pid(opener);
-    handle->opener = fdtable_identity(opener);
-    handle->descriptor.reads = (fi->flags & O_ACCMODE) != O_WRONLY;
-    handle->descriptor.writes = writes;
-    handle->descriptor.unconfirmed = handle->origin;
-    handle->newest_pid = writes ? fdtables_newest_pid(mount->fdtables) : 0;
+    inquire_opener(mount->fdtables, tid, writes, &handle->place);
+    handle->mode = (struct open_mode){.opener = handle->place.pid,
+                                      .newest_pid = handle->place.newest_pid,
+                                      .reads = (fi->flags & O_ACCMODE) != O_WRONLY,
+                                      .writes = writes,
+                                      .unconfirmed = handle->origin,
+                                      .creates = opening->made};
+    visit->kind = fi->flags & O_TRUNC ? VISIT_EMPTIES : VISIT_LOOKS;
     handle_mark(handle, HANDOVER_SYNCS, fi->flags & O_DSYNC);
     fi->fh = handle->fh;
     fi->direct_io = 1;
-    int code = handle_open(handle, data, tid, opening->made) ? ERR_OK : ERR_NO_NODE;
+    int code = handle_open(handle, data, visit);
     if (code == ERR_OK && !has_room_to_open(handle))
         code = ERR_NO_SPACE;
-    numbers_note(handle, opener);
-    fdtables_put(mount->fdtables, opener);
+    if (code == ERR_OK && !writes)
+        numbers_note(handle, tid);
     cache_opened(mount->cache, handle->id);
     if (code == ERR_OK && (fi->flags & O_TRUNC)) {
         handle->voider = tid;
-        const int emptied = handle_empty(handle, req);
+        const int emptied = handle_empty(handle, req, visit);
         code = opening->made ? ERR_OK : emptied; /* An error would imply that the file was not created. */
         commits_run(mount);
+    }
+    if (code == ERR_BUSY) {
+        handle_relock(handle_ref(handle));
+        opening->origin = handle->origin;
+        handle->origin = NULL;
+        handle_unlock(handle);
     }
     if (code != ERR_OK)
         io_close(mount, fi->fh);
     return code;
 }
 
-int open_handle(fuse_req_t req, struct opening *opening)
+int open_handle(fuse_req_t req, struct opening *opening, struct visit *visit)
 {
     struct mount *mount = mount_of(req);
     struct data *data = NULL;
@@ -118,11 +124,12 @@ int open_handle(fuse_req_t req, struct opening *opening)
     if (code == ERR_OK)
         code = data_to_open(req, opening, &data, &removed);
     if (code == ERR_OK)
-        code = make_handle(req, opening, data);
+        code = make_handle(req, opening, data, visit);
     content_unpin(mount, opening->ino);
     if (code == ERR_NO_NODE && (writes || mount->close_to_open) && !opening->current)
         retry_expect(req, znode_of(mount, opening->ino));
-    origin_free(mount, opening->origin);
+    if (code != ERR_BUSY)
+        origin_free(mount, opening->origin);
     data_unref(data);
     return code;
 }
@@ -130,7 +137,7 @@ int open_handle(fuse_req_t req, struct opening *opening)
 int io_open_unnamed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct opening opening = {.ino = ino, .fi = *fi};
-    const int code = make_handle(req, &opening, NULL);
+    const int code = make_handle(req, &opening, NULL, &(struct visit){0});
     *fi = opening.fi;
     return code;
 }

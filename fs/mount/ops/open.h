@@ -5,6 +5,7 @@
 #include <fcntl.h>
 
 #include "fs/mount/files/content.h"
+#include "fs/mount/files/file.h"
 #include "fs/mount/files/origin.h"
 
 struct opening {
@@ -14,6 +15,7 @@ struct opening {
     bool made;          /* the call has created the file, which is unborn */
     bool current;       /* The call's path led to the file at some time during the call. The file may be gone by now. */
     bool repeated;      /* the kernel may be repeating the call, and would not do that a second time */
+    uint64_t began_ms;  /* When the open first had to wait for another process, or 0. */
     struct trail trail; /* Set only for an open for writing. */
     struct origin *origin; /* Owned. NULL if the first commit need not check the path. */
 };
@@ -24,7 +26,8 @@ static inline bool open_writes(int flags)
 }
 
 /* Opens a handle if the file may be opened, and stores it in opening->fi.fh. Takes over the origin. Returns ERR_OK, or
- * an error and no handle. The caller answers ERR_NO_NODE with ESTALE. */
-int open_handle(fuse_req_t req, struct opening *opening);
+ * an error and no handle. The caller answers ERR_NO_NODE with ESTALE. With ERR_BUSY the visit has to wait, and the
+ * opening keeps its origin. */
+int open_handle(fuse_req_t req, struct opening *opening, struct visit *visit);
 
 #endif

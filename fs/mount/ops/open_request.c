@@ -1,12 +1,12 @@
 /* OPEN: first gets from the replicas what the open needs, if anything, and then makes the handle (open.h).
  *
  * The steps, each of which is left out where it is not needed:
- *  1. A reader waits for the writes of other processes on this host (open_wait.h).
+ *  1. A reader waits for the writes of other processes on this host (commit/visits.h).
  *  2. A round trip brings the view up to date, or asks whether the key may write the file.
  *  3. The view gets what it lacks: the sums for a quota, and the file's content (content.h).
- *  4. The handle is made. With commit=0 its truncation is committed. */
+ *  4. The handle is made, unless the open has to wait for a rewrite and goes back to step 3. With commit=0 its
+ *     truncation is committed. */
 #include <errno.h>
-#include <utlist.h>
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/unnamed.h"
@@ -17,12 +17,12 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/open.h"
-#include "fs/mount/ops/open_wait.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
@@ -55,12 +55,17 @@ static void reply_opened(struct call *call, const struct result *result)
     }
 }
 
+static void finish_visit(struct call *call, const struct result *result);
+
 static void open_now(fuse_req_t req, struct opening *opening)
 {
     struct mount *mount = mount_of(req);
     const struct fuse_file_info *fi = &opening->fi;
-    int code = open_handle(req, opening);
-    if (code != ERR_OK)
+    struct visit visit = files_visit(mount, fuse_req_ctx(req)->pid, true, opening->began_ms);
+    int code = open_handle(req, opening, &visit);
+    if (code == ERR_BUSY)
+        visits_wait(carry(call_new(req, finish_visit), opening), opening->ino, &visit);
+    else if (code != ERR_OK)
         reply_inode_code(req, code);
     else if (mount->writes_through && (fi->flags & O_TRUNC))
         commit_through(call_opening(call_new(req, reply_opened), fi->fh, fi), fi->fh);
@@ -107,6 +112,15 @@ static void finish_sums(struct call *call, const struct result *result)
 {
     if (has_come(call, result))
         open_with_content(call->req, call->copy);
+}
+
+/* If the file has lost its name meanwhile, the kernel follows the path again, but only once. */
+static void finish_visit(struct call *call, const struct result *result)
+{
+    struct opening *opening = call->copy;
+    opening->began_ms = call->began_ms;
+    opening->current |= opening->repeated;
+    finish_sums(call, result);
 }
 
 /* Fetches current subtree sums first if quotas apply to the open, or if the file reports usage. */
@@ -178,19 +192,11 @@ static void open_judged(fuse_req_t req, const struct opening *opening)
                 &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
 }
 
-/* Returns whether the commit of a new writer might have other descriptors' writes in it. An append joins only a version
- * that is there, but any writer may join the version that O_TRUNC begins. */
 static bool may_be_joined(struct mount *mount, fuse_ino_t ino, bool empties)
 {
-    const struct descriptor *descriptor;
-    bool joined = false;
     files_lock(mount);
     const struct file *file = files_find(mount, ino);
-    DL_FOREACH((file && file->written.writers ? file->written.descriptors : NULL), descriptor)
-    {
-        const bool may_write = atomic_load(&((const struct handle *)descriptor)->user) != USED_BY_NOBODY;
-        joined |= descriptor->writes && ((empties && may_write) || written_state(descriptor) != PENDING_SENT);
-    }
+    const bool joined = file && written_may_be_joined(file->written, empties);
     files_unlock(mount);
     return joined;
 }
@@ -261,8 +267,8 @@ static void finish_ask(void *arg, const struct message_status *status)
     struct data *text = control_asked(call->mount, control_kind(call->fi.fh), status);
     struct handle *handle = handle_new(call->mount, call->fi.fh, false);
     if (handle) {
-        handle->descriptor.reads = true;
-        (void)handle_open(handle, text, 0, false);
+        handle->mode.reads = true;
+        (void)handle_open(handle, text, &(struct visit){0});
     }
     data_unref(text);
     if (!handle) {
@@ -296,10 +302,10 @@ static bool is_replicated(fuse_ino_t ino)
     return !unnamed_is(ino);
 }
 
-static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi)
+static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi, uint64_t began_ms)
 {
     struct mount *mount = mount_of(req);
-    struct opening opening = {.ino = ino, .fi = *fi};
+    struct opening opening = {.ino = ino, .fi = *fi, .began_ms = began_ms};
     if (open_writes(fi->flags))
         open_to_write(req, &opening);
     else if (mount->linearizable)
@@ -310,21 +316,42 @@ static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_in
         open_with_sums(req, &opening);
 }
 
+static bool meets_writes(struct mount *mount, fuse_ino_t ino, struct visit *visit)
+{
+    const bool may = files_in_flux(mount->files, ino) && mount_writable(mount) == ERR_OK;
+    struct file *file = may ? files_enter(mount, ino) : NULL;
+    if (!file)
+        return false;
+    files_trace_foreign(mount, file, &visit->family);
+    const bool meets = written_must_wait(files_machine(mount), file->written, visit);
+    files_leave(mount, file);
+    return meets;
+}
+
+static void open_waited(struct call *call);
+
+static void open_after_writes(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi, uint64_t began_ms)
+{
+    const bool reads = (fi->flags & O_ACCMODE) != O_WRONLY && !(fi->flags & O_TRUNC);
+    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, began_ms);
+    visit.kind = VISIT_OPENS;
+    if (reads && meets_writes(mount_of(req), ino, &visit))
+        visits_wait(call_opening(subscribe_call(req, open_waited), ino, fi), ino, &visit);
+    else
+        begin_open(req, ino, fi, began_ms);
+}
+
 static void open_waited(struct call *call)
 {
-    begin_open(call->req, call->fi.fh, &call->fi);
+    open_after_writes(call->req, call->fi.fh, &call->fi, call->began_ms);
 }
 
 void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-    const bool reads = (fi->flags & O_ACCMODE) != O_WRONLY && !(fi->flags & O_TRUNC);
     if (control_is(ino) && control_asks(control_kind(ino)) && !open_writes(fi->flags)) {
         open_asking(req, ino, fi);
         return;
     }
     files_wait_closing(mount_of(req)->files, ino);
-    if (reads && open_must_wait(req, ino))
-        open_wait(call_opening(subscribe_call(req, open_waited), ino, fi));
-    else
-        begin_open(req, ino, fi);
+    open_after_writes(req, ino, fi, 0);
 }

@@ -185,7 +185,8 @@ static void remove_orphan(struct mount *mount, uint64_t id)
     struct handle *handle = handle_new(mount, inode_of(mount, id), false);
     if (!handle)
         return;
-    (void)handle_open(handle, NULL, 0, true);
+    handle->mode.creates = true;
+    (void)handle_open(handle, NULL, &(struct visit){0});
     io_close(mount, handle->fh);
 }
 

@@ -8,10 +8,11 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/ops/commit/commit.h"
-#include "fs/mount/ops/commit/release.h"
-#include "fs/mount/ops/common/caller.h"
+#include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
+#include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 
@@ -26,15 +27,9 @@ static struct handle *handle_at(fuse_req_t req, const struct fuse_file_info *fi,
 
 /* --- reading --- */
 
-static int fill_pages(struct handle *handle, pid_t tid, bool moves_on, struct data **data)
+static int fill_pages(struct handle *handle, struct family *family, uint64_t offset, bool maps, struct data **data)
 {
-    struct family family;
-    struct written *written = handle_enter(handle, tid, KINSHIP_WHOLE, &family);
-    handle->file->paged = true;
-    descriptor_follow_child(written, &handle->descriptor, &family);
-    if (moves_on)
-        written_move_on(written, &handle->descriptor, &family);
-    const int code = written_fill(written, &handle->descriptor, &family, data);
+    const int code = written_fill(handle_enter(handle, family), handle->descriptor, family, offset, maps, data);
     files_unlock(handle->mount);
     return code;
 }
@@ -42,39 +37,36 @@ static int fill_pages(struct handle *handle, pid_t tid, bool moves_on, struct da
 /* Gets the data that fills the page cache. A copy through a descriptor that is behind fails, but a mapping shows the
  * newest content, as on any filesystem. The kernel reads ahead while the caller runs, and asks again for a single page
  * if that fails. So only the request for a single page tells what the caller is doing. */
-static int page_version(struct handle *handle, size_t len, pid_t tid, struct data **data)
+static int page_version(struct handle *handle, uint64_t offset, size_t len, struct visit *visit, struct data **data)
 {
     if (!control_is(handle->ino))
         inodes_set_paged(handle->mount->inodes, handle->id);
-    const int code = fill_pages(handle, tid, false, data);
-    const bool maps = code != ERR_OK && len <= (size_t)sysconf(_SC_PAGESIZE) && !caller_copies_pages(tid);
-    return maps ? fill_pages(handle, tid, true, data) : code;
+    const int code = fill_pages(handle, &visit->family, offset, false, data);
+    const bool maps =
+        code != ERR_OK && len <= (size_t)sysconf(_SC_PAGESIZE) && inquire_copies_pages(visit->thread) != ANSWER_YES;
+    return maps ? fill_pages(handle, &visit->family, offset, true, data) : code;
 }
 
 /* Gets the data that answers a read(2). */
-static int read_version(struct handle *handle, uint64_t offset, size_t len, pid_t tid, struct data **data)
+static int read_version(struct handle *handle, uint64_t offset, size_t len, struct visit *visit, struct data **data)
 {
     struct mount *mount = handle->mount;
-    struct family family;
     cache_begin_read(mount->cache);
-    struct written *written = handle_enter(handle, tid, KINSHIP_WHOLE, &family);
-    descriptor_follow_child(written, &handle->descriptor, &family);
-    const int code = written_read(written, &handle->descriptor, &family, offset, len, data);
+    const int code = written_read(handle_enter(handle, &visit->family), handle->descriptor, visit, offset, len, data);
     files_unlock(mount);
     cache_end_read(mount->cache);
     return code;
 }
 
 /* Reads at most `len` bytes into *bytes, which the caller frees. With `pages` the bytes go into the page cache. */
-static int read_bytes(struct handle *handle, fuse_req_t req, uint64_t offset, size_t len, bool pages,
+static int read_bytes(struct handle *handle, struct visit *visit, uint64_t offset, size_t len, bool pages,
                       struct bytes *bytes)
 {
-    const pid_t tid = fuse_req_ctx(req)->pid;
     struct data *data = NULL;
     *bytes = (struct bytes){0};
     int code = handle->orphaned ? ERR_SESSION_EXPIRED
-               : pages          ? page_version(handle, len, tid, &data)
-                                : read_version(handle, offset, len, tid, &data);
+               : pages          ? page_version(handle, offset, len, visit, &data)
+                                : read_version(handle, offset, len, visit, &data);
     if (data_is_absent(data)) /* A handle that has moved to another file may find it without its content. */
         code = ERR_IO;
     if (code == ERR_OK) {
@@ -86,25 +78,50 @@ static int read_bytes(struct handle *handle, fuse_req_t req, uint64_t offset, si
     return code;
 }
 
+struct read_request {
+    size_t size;
+    off_t offset;
+    struct fuse_file_info fi;
+};
+
+static void read_after_visit(struct call *call);
+
+static void answer_read(fuse_req_t req, const struct read_request *asked, uint64_t began_ms)
+{
+    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, began_ms);
+    struct handle *handle = handle_at(req, &asked->fi, asked->offset);
+    struct bytes bytes;
+    if (!handle)
+        return;
+    /* Only read(2) carries a lock owner; reads that fill the page cache have none. */
+    const int code = read_bytes(handle, &visit, (uint64_t)asked->offset, asked->size, !asked->fi.lock_owner, &bytes);
+    const fuse_ino_t ino = handle->ino;
+    handle_unlock(handle);
+    if (code == ERR_BUSY) {
+        struct call *call = subscribe_call(req, read_after_visit);
+        call->copy = mem_copy(asked, sizeof *asked);
+        visits_wait(call, ino, &visit);
+    } else if (code != ERR_OK) {
+        reply_code(req, code);
+    } else {
+        fuse_reply_buf(req, bytes.at, bytes.len);
+    }
+    free((void *)bytes.at);
+}
+
+static void read_after_visit(struct call *call)
+{
+    answer_read(call->req, call->copy, call->began_ms);
+}
+
 void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
 {
-    struct bytes bytes;
-    (void)ino;
     if (fi->fh & GHOST_FH) {
         fuse_reply_buf(req, NULL, 0);
         return;
     }
-    struct handle *handle = handle_at(req, fi, offset);
-    if (!handle)
-        return;
-    /* Only read(2) carries a lock owner; reads that fill the page cache have none. */
-    const int code = read_bytes(handle, req, (uint64_t)offset, size, !fi->lock_owner, &bytes);
-    handle_unlock(handle);
-    if (code != ERR_OK)
-        reply_code(req, code);
-    else
-        fuse_reply_buf(req, bytes.at, bytes.len);
-    free((void *)bytes.at);
+    files_wait_dropping(mount_of(req)->files, ino);
+    answer_read(req, &(struct read_request){size, offset, *fi}, 0);
 }
 
 /* --- writing --- */
@@ -112,15 +129,15 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
 /* Refuses an invalid text at the write, because shells do not see close() fail. */
 static int check_text(struct handle *handle)
 {
-    struct family family;
+    struct visit visit = {.family = family_of_thread((pid_t)handle->author.pid)};
     struct data *text = NULL;
-    int code = written_fill(handle_enter(handle, 0, KINSHIP_WHOLE, &family), &handle->descriptor, &family, &text);
+    int code = written_read(files_lock(handle->mount), handle->descriptor, &visit, 0, 0, &text);
     files_unlock(handle->mount);
     if (code == ERR_OK)
         code = control_check(handle, text);
     data_unref(text);
     if (code != ERR_OK) {
-        written_refused(files_lock(handle->mount), &handle->descriptor, code);
+        written_refused(files_lock(handle->mount), handle->descriptor, code);
         files_unlock(handle->mount);
     }
     return code;
@@ -130,13 +147,26 @@ static int write_bytes(struct handle *handle, fuse_req_t req, bool is_page, uint
 {
     int code = fence_check(req);
     if (code == ERR_OK)
-        code = handle_write(handle, is_page ? NULL : req, offset, bytes);
+        code = handle_edit(handle, is_page ? NULL : req, (struct edit){EDIT_PUT, offset, bytes});
     return code == ERR_OK && !handle_has_data(handle) ? check_text(handle) : code;
 }
 
 static void finish_synced(struct call *call, const struct result *result)
 {
     reply_written(call->req, result->code, (size_t)call->finish_value);
+}
+
+static void note_if_log(struct handle *handle, pid_t tid)
+{
+    struct mount *mount = handle->mount;
+    files_lock(mount);
+    const bool may_be = written_may_be_log(handle->descriptor, tid);
+    files_unlock(mount);
+    if (!may_be || inquire_stderr(mount->fdtables, tid, handle_kernel_ino(handle), mount->device) != ANSWER_YES)
+        return;
+    files_lock(mount);
+    written_is_log(handle->descriptor);
+    files_unlock(mount);
 }
 
 /* Writes and replies. Takes over the handle's lock and reference. */
@@ -147,7 +177,7 @@ static void write_in_place(struct handle *handle, fuse_req_t req, const struct f
     const bool synced =
         !fi->writepage && ((fi->flags & O_DSYNC) || (handle->mount->writes_through && handle_has_data(handle)));
     if (!fi->writepage && !synced)
-        release_note_writer(handle, fuse_req_ctx(req)->pid);
+        note_if_log(handle, fuse_req_ctx(req)->pid);
     const int code = write_bytes(handle, req, fi->writepage, offset, bytes);
     if (code == ERR_OK && synced) {
         struct call *call = call_new(req, finish_synced);
@@ -156,6 +186,7 @@ static void write_in_place(struct handle *handle, fuse_req_t req, const struct f
         return;
     }
     handle_unlock(handle);
+    commits_run(mount_of(req));
     reply_written(req, code, bytes.len);
 }
 
@@ -164,11 +195,11 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
 {
     const bool appends = (fi->flags & O_APPEND) && !fi->writepage;
     uint64_t start = (uint64_t)offset;
-    (void)ino;
     if (fi->fh & GHOST_FH) {
         fuse_reply_write(req, len);
         return;
     }
+    files_wait_dropping(mount_of(req)->files, ino);
     struct handle *handle = handle_at(req, fi, offset);
     if (!handle)
         return;
@@ -192,15 +223,17 @@ void op_copy_file_range(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset, 
                         fuse_ino_t to_ino, off_t to_offset, struct fuse_file_info *to_fi, size_t len, int flags)
 {
     struct bytes bytes;
-    (void)from_ino;
-    (void)to_ino;
+    /* The kernel has locked the target's inode, so the call must not wait for a rewrite. */
+    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, false, 0);
     (void)flags;
+    files_wait_dropping(mount_of(req)->files, from_ino);
+    files_wait_dropping(mount_of(req)->files, to_ino);
     struct handle *from = handle_lock(mount_of(req), from_fi->fh);
     if (!from) { /* The kernel then copies by itself. That serves the files of .pact/at, which have no handle. */
         reply_code(req, ERR_NOT_SUPPORTED);
         return;
     }
-    const int code = read_bytes(from, req, (uint64_t)from_offset, number_min(len, LIMIT_DATA_BYTES), false, &bytes);
+    const int code = read_bytes(from, &visit, (uint64_t)from_offset, number_min(len, LIMIT_DATA_BYTES), false, &bytes);
     handle_unlock(from);
     struct handle *to = code == ERR_OK && bytes.len ? handle_at(req, to_fi, to_offset) : NULL;
     if (code != ERR_OK || !bytes.len) {
@@ -220,7 +253,7 @@ static int punch_hole(struct handle *handle, fuse_req_t req, uint64_t offset, ui
         return ERR_OK;
     const size_t len = (size_t)(end - offset);
     void *zeros = mem_new(len);
-    const int code = handle_write(handle, req, offset, (struct bytes){zeros, len});
+    const int code = handle_edit(handle, req, (struct edit){EDIT_PUT, offset, {zeros, len}});
     free(zeros);
     return code;
 }
@@ -234,21 +267,24 @@ static int allocate_range(struct handle *handle, fuse_req_t req, int mode, uint6
         return punch_hole(handle, req, offset, number_min(end, size));
     if (!file_size_fits(handle->mount, size, end))
         return ERR_TOO_BIG;
-    return !(mode & FALLOC_FL_KEEP_SIZE) && end > size ? handle_resize(handle, req, end) : ERR_OK;
+    return !(mode & FALLOC_FL_KEEP_SIZE) && end > size
+               ? handle_edit(handle, req, (struct edit){.kind = EDIT_GROW, .offset = end})
+               : ERR_OK;
 }
 
 void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi)
 {
-    (void)ino;
     if (fi->fh & GHOST_FH || mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE)) {
         reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_NOT_SUPPORTED);
         return;
     }
+    files_wait_dropping(mount_of(req)->files, ino);
     struct handle *handle = handle_at(req, fi, offset);
     if (!handle)
         return;
     const int code = allocate_range(handle, req, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
     handle_unlock(handle);
+    commits_run(mount_of(req));
     if (code != ERR_OK)
         reply_code(req, code);
     else

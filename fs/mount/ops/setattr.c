@@ -103,12 +103,12 @@ static int resize_removed(struct mount *mount, uint64_t id, const struct op_writ
     bool removed;
     struct written *written = files_lock(mount);
     struct file *file = files_find(mount, id);
-    const bool is_open = file && file->written.committed.state == FILE_REMOVED;
-    const bool fits = !is_open || unnamed_room_take(files_unnamed_room(mount), file,
-                                                    file->written.descriptors ? file->written.descriptors->opener : 0,
+    const bool is_open = file && written_file_facts(file->written).state == FILE_REMOVED;
+    const struct handle *first = is_open ? handle_next(file, NULL) : NULL;
+    const bool fits = !is_open || unnamed_room_take(files_unnamed_room(mount), file, first ? first->mode.opener : 0,
                                                     op->edits->offset);
     if (is_open && fits) /* The size was checked against the limit before. */
-        (void)written_resize_removed(written, &file->written, op->edits->offset);
+        (void)written_resize_removed(written, file->written, op->edits->offset);
     files_unlock(mount);
     if (!fits)
         return ERR_NO_SPACE;
@@ -125,14 +125,13 @@ static int resize_removed(struct mount *mount, uint64_t id, const struct op_writ
 static void note_truncation(fuse_req_t req, fuse_ino_t ino)
 {
     struct mount *mount = mount_of(req);
-    if (!files_is_open(mount->files, ino))
+    struct family family = family_of_thread(fuse_req_ctx(req)->pid);
+    struct file *file = files_enter(mount, ino);
+    if (!file)
         return;
-    const struct family family = family_read(mount, fuse_req_ctx(req)->pid);
-    struct written *written = files_lock(mount);
-    struct file *file = files_find(mount, ino);
-    if (file)
-        written_truncated(written, &file->written, &family);
-    files_unlock(mount);
+    files_trace(mount, &family);
+    written_truncated(files_machine(mount), file->written, &family);
+    files_leave(mount, file);
 }
 
 /* Adds an operation that gives the znode's data a size of `size` bytes. */
@@ -172,7 +171,7 @@ static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
         return ERR_INVALID;
     int code = fence_check(req);
     if (code == ERR_OK)
-        code = handle_resize(handle, req, size);
+        code = handle_edit(handle, req, (struct edit){.kind = EDIT_TRUNCATE, .offset = size});
     handle_unlock(handle);
     commits_run(mount_of(req));
     return code;
@@ -287,6 +286,7 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     int code = ERR_OK;
     const enum retry retry = retry_take(req, id);
     bool through_handle = fi && (to_set & FUSE_SET_ATTR_SIZE);
+    files_wait_dropping(mount->files, ino);
     if (through_handle) {
         code = stage_size(req, fi->fh, (uint64_t)attr->st_size);
         to_set &= ~FUSE_SET_ATTR_SIZE;

@@ -4,15 +4,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 #include <utlist.h>
 
-#include "fs/mount/base/log.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
@@ -21,7 +21,10 @@ struct fdtable {
     pid_t pid;
     int pidfd; /* -1 if there is no such process, or if it has ended. */
     uint64_t identity;
-    int directory;      /* /proc/PID/fdinfo, or -1 if it is not open. */
+    int directory, links, statm; /* fdinfo, fd and statm in /proc/PID, each -1 if it is not open. */
+    bool is_refused;
+    int reserved; /* The last result of fdtable_reserved, and fdtable_count at that time. */
+    unsigned reserved_count;
     size_t read, taken; /* How many bytes of `entries` were read, and how many of those are used. */
     /* The buffer is small because the kernel makes an inode for each entry that it lists, and the first entries are
      * usually enough. */
@@ -76,7 +79,7 @@ struct fdtable *fdtable_open(pid_t pid)
     table->pid = pid;
     table->pidfd = pid > 0 ? process_open(pid) : -1;
     table->identity = table->pidfd >= 0 ? process_identity(table->pidfd) : 0;
-    table->directory = -1;
+    table->directory = table->links = table->statm = -1;
     return table;
 }
 
@@ -84,10 +87,10 @@ void fdtable_close(struct fdtable *table)
 {
     for (size_t i = 0; i < LIMIT_KEPT_INFOS && i < table->opened; i++)
         close(table->infos[i].file);
-    if (table->directory >= 0)
-        close(table->directory);
-    if (table->pidfd >= 0)
-        close(table->pidfd);
+    const int files[] = {table->directory, table->links, table->statm, table->pidfd};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        if (files[i] >= 0)
+            close(files[i]);
     free(table);
 }
 
@@ -151,28 +154,55 @@ uint64_t fdtable_identity(const struct fdtable *table)
     return table->identity;
 }
 
-/* Warns once. Without access to a process's descriptors we cannot tell which close is its last, so its writes are
- * committed in pieces. */
-static void tell_hidden(void)
+/* Passes on the result of a system call. A process or a descriptor that is gone is no refusal. */
+static int note_refusal(struct fdtable *table, int result)
 {
-    static atomic_flag told = ATOMIC_FLAG_INIT;
-    if (!atomic_flag_test_and_set(&told))
-        log_line(
-            "the open files of other users' processes cannot be seen: that needs CAP_SYS_PTRACE; a file may be shown "
-            "half written");
+    table->is_refused |= result < 0 && errno != ENOENT && errno != ESRCH;
+    return result;
 }
 
-void fdtable_rewind(struct fdtable *table)
+bool fdtable_take_refusal(struct fdtable *table)
+{
+    const bool is_refused = table->is_refused;
+    table->is_refused = false;
+    return is_refused;
+}
+
+/* Returns a file of /proc/PID that the table keeps in *file, or -1. With hidepid, /proc lacks a living process. */
+static int kept_file(struct fdtable *table, int *file, const char *name, int flags)
 {
     char path[64];
-    snprintf(path, sizeof path, "/proc/%d/fdinfo", table->pid);
+    if (*file >= 0 || table->pid <= 0)
+        return *file;
+    snprintf(path, sizeof path, "/proc/%d/%s", table->pid, name);
+    *file = note_refusal(table, open(path, flags | O_CLOEXEC));
+    table->is_refused |= *file < 0 && table->pidfd >= 0 && !process_ended(table->pidfd);
+    return *file;
+}
+
+enum process_phase fdtable_phase(struct fdtable *table)
+{
+    char text[128];
+    unsigned long size, code;
+    const int statm = kept_file(table, &table->statm, "statm", O_RDONLY);
+    const ssize_t len = statm < 0 ? 0 : pread(statm, text, sizeof text - 1, 0);
+    text[len > 0 ? len : 0] = 0;
+    if (sscanf(text, "%lu %*u %*u %lu", &size, &code) != 2 || !size)
+        return PROCESS_ENDS;
+    return code ? PROCESS_RUNS : PROCESS_EXECUTES;
+}
+
+static int info_directory(struct fdtable *table)
+{
+    return kept_file(table, &table->directory, "fdinfo", O_RDONLY | O_DIRECTORY);
+}
+
+void fdtable_seek(struct fdtable *table, int fd)
+{
+    enum { DOT_ENTRIES = 2 };
     table->read = table->taken = 0;
-    if (table->directory >= 0)
-        lseek(table->directory, 0, SEEK_SET);
-    else
-        table->directory = table->pid > 0 ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    if (table->directory < 0 && table->pid > 0 && errno == EACCES)
-        tell_hidden();
+    if (info_directory(table) >= 0)
+        lseek(table->directory, (off_t)fd + DOT_ENTRIES, SEEK_SET);
 }
 
 /* NULL at the end. */
@@ -199,6 +229,36 @@ int fdtable_next(struct fdtable *table)
     return -1;
 }
 
+unsigned fdtable_count(struct fdtable *table)
+{
+    struct stat links;
+    const bool is_known = kept_file(table, &table->links, "fd", O_PATH) >= 0 && fstat(table->links, &links) == 0;
+    return is_known ? (unsigned)links.st_size : 0;
+}
+
+static int first_from(struct fdtable *table, int fd)
+{
+    fdtable_seek(table, fd);
+    return fdtable_next(table);
+}
+
+/* /proc counts the reserved number, but does not list it. A table without gaps needs no listing, and neither does a
+ * large table that looks as it did at the last open. */
+int fdtable_reserved(struct fdtable *table, int *lowest)
+{
+    const unsigned count = fdtable_count(table);
+    *lowest = 0;
+    if (count && first_from(table, (int)count - 1) < 0)
+        return *lowest = (int)count - 1;
+    if (table->reserved > (int)LIMIT_LOOKED_FILES && count && count == table->reserved_count &&
+        first_from(table, table->reserved) != table->reserved)
+        return table->reserved;
+    for (int fd = first_from(table, 0); fd == *lowest; fd = fdtable_next(table))
+        ++*lowest;
+    table->reserved_count = count;
+    return table->reserved = *lowest;
+}
+
 /* Returns the descriptor's fdinfo file, which the table keeps, or -1. It can stay open: each read from its start
  * describes the descriptor that has the number at that time. */
 static int find_info(struct fdtable *table, int fd)
@@ -208,7 +268,8 @@ static int find_info(struct fdtable *table, int fd)
         if (table->infos[i].fd == fd)
             return table->infos[i].file;
     snprintf(name, sizeof name, "%d", fd);
-    const int file = table->directory >= 0 ? openat(table->directory, name, O_RDONLY | O_CLOEXEC) : -1;
+    const int file =
+        info_directory(table) >= 0 ? note_refusal(table, openat(table->directory, name, O_RDONLY | O_CLOEXEC)) : -1;
     if (file < 0)
         return -1;
     const size_t slot = table->opened % LIMIT_KEPT_INFOS;
@@ -219,11 +280,49 @@ static int find_info(struct fdtable *table, int fd)
     return file;
 }
 
-size_t fdtable_info(struct fdtable *table, int fd, char *to, size_t cap)
+/* Returns the number that follows `name` in the text, or 0 if the name is missing. */
+static uint64_t field(const char *text, const char *name, int base)
 {
-    const int info = find_info(table, fd);
-    ssize_t len = info < 0 ? 0 : pread(info, to, cap - 1, 0);
-    len = len < 0 ? 0 : len;
-    to[len] = 0;
-    return (size_t)len;
+    const char *at = strstr(text, name);
+    return at ? strtoull(at + strlen(name), NULL, base) : 0;
+}
+
+bool fdtable_info(struct fdtable *table, int fd, struct fdinfo *info)
+{
+    char text[256];
+    const int file = find_info(table, fd);
+    const ssize_t len = file < 0 ? 0 : pread(file, text, sizeof text - 1, 0);
+    text[len > 0 ? len : 0] = 0;
+    *info = (struct fdinfo){field(text, "pos:", 10), field(text, "ino:", 10), (int64_t)field(text, "flags:", 8),
+                            (int64_t)field(text, "mnt_id:", 10)};
+    return len > 0;
+}
+
+/* No filesystem gets a request for this. Another user's FUSE mount refuses it, so EACCES does not count as a refusal
+ * by /proc. */
+static bool follow_link(struct fdtable *table, int fd, struct statx *target)
+{
+    char name[16];
+    snprintf(name, sizeof name, "%d", fd);
+    return kept_file(table, &table->links, "fd", O_PATH) >= 0 &&
+           statx(table->links, name, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_TYPE | STATX_INO, target) == 0;
+}
+
+enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, bool follows_link,
+                          struct fdinfo *info)
+{
+    struct statx target;
+    const bool is_followed = follows_link && follow_link(table, fd, &target);
+    if (is_followed && (target.stx_ino != ino || makedev(target.stx_dev_major, target.stx_dev_minor) != device))
+        return ANSWER_NO;
+    if (!fdtable_info(table, fd, info) || (!is_followed && info->ino != ino))
+        return ANSWER_NO;
+    const dev_t its = is_followed ? device : process_mount_device(table->pid, info->mount_id);
+    return its ? answer_if(its == device) : ANSWER_UNKNOWN;
+}
+
+bool fdtable_is_socket(struct fdtable *table, int fd)
+{
+    struct statx target;
+    return follow_link(table, fd, &target) && S_ISSOCK(target.stx_mode);
 }

@@ -9,6 +9,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "fs/mount/written/family.h"
+
 struct fdtable;
 struct fdtables;
 
@@ -32,11 +34,34 @@ void fdtable_close(struct fdtable *table);
 pid_t fdtable_pid(const struct fdtable *table);
 /* Returns what tells the process from a later one with the same pid (process_identity), or 0 if there is no process. */
 uint64_t fdtable_identity(const struct fdtable *table);
-/* Restarts the listing. fdtable_next then returns the current descriptors one by one, and -1 at the end. */
-void fdtable_rewind(struct fdtable *table);
+
+/* While execve closes descriptors, it holds a lock that kcmp(2), /proc/PID/stat and the links in /proc/PID/fd need,
+ * and it may be waiting for this mount. The new program has no code yet. A process that ends has no memory. */
+enum process_phase { PROCESS_RUNS, PROCESS_EXECUTES, PROCESS_ENDS };
+enum process_phase fdtable_phase(struct fdtable *table);
+
+/* Returns whether /proc has refused anything since the last call. The other functions then behave as if the table were
+ * empty. */
+bool fdtable_take_refusal(struct fdtable *table);
+/* Restarts the listing at a number. fdtable_next then returns the current descriptors one by one, and -1 at the end. */
+void fdtable_seek(struct fdtable *table, int fd);
 int fdtable_next(struct fdtable *table);
-/* Reads a descriptor's entry in /proc/PID/fdinfo, at most `cap` - 1 bytes, and adds a NUL. Returns the length, or 0 if
- * there is no such descriptor. */
-size_t fdtable_info(struct fdtable *table, int fd, char *to, size_t cap);
+/* Returns the number of descriptors, including those that opens have reserved. Returns 0 before Linux 6.2. */
+unsigned fdtable_count(struct fdtable *table);
+/* Returns the number that an open of the process has probably reserved. All numbers below *lowest are taken. */
+int fdtable_reserved(struct fdtable *table, int *lowest);
+
+struct fdinfo {
+    uint64_t position, ino;
+    int64_t flags, mount_id;
+};
+/* Reads a descriptor's entry in /proc/PID/fdinfo. Returns false if there is no such descriptor. The kernel prints the
+ * whole set of an epoll or inotify descriptor for that. */
+bool fdtable_info(struct fdtable *table, int fd, struct fdinfo *info);
+/* Is the descriptor open on the inode? It fills in *info unless the answer is no. Following the link avoids the cost
+ * of fdtable_info and is never unknown, but the process must stay PROCESS_RUNS. */
+enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, bool follows_link,
+                          struct fdinfo *info);
+bool fdtable_is_socket(struct fdtable *table, int fd); /* It follows the link. */
 
 #endif

@@ -123,16 +123,13 @@ static bool only_waits(const struct inherited *inherited, fuse_ino_t ino, pid_t 
  * during an execve that closes the descriptor. */
 static bool is_locked(const struct inherited *inherited, struct fdtable *table, int fd)
 {
-    char text[1024];
-    unsigned flags;
-    int mount_id;
-    uint64_t ino;
-    if (!fdtable_info(table, fd, text, sizeof text) ||
-        sscanf(text, "pos: %*d flags: %o mnt_id: %d ino: %" SCNu64, &flags, &mount_id, &ino) != 3 || flags & O_PATH)
+    struct fdinfo info;
+    if (!fdtable_info(table, fd, &info) || info.flags & O_PATH)
         return false;
+    const uint64_t ino = info.ino;
     size_t at = find_file(inherited, ino);
     return at < inherited->count && inherited->list[at].ino == ino && inherited->list[at].locked &&
-           process_mount_is_on(fdtable_pid(table), mount_id, inherited->mount->device) &&
+           process_mount_device(fdtable_pid(table), info.mount_id) == inherited->mount->device &&
            !only_waits(inherited, ino, fdtable_pid(table));
 }
 
@@ -140,7 +137,7 @@ bool inherited_by(struct inherited *inherited, pid_t pid)
 {
     bool has = false, late = process_now() >= inherited->until;
     struct fdtable *table = fdtable_open(pid);
-    fdtable_rewind(table);
+    fdtable_seek(table, 0);
     for (int fd, i = 1; !has && !late && (fd = fdtable_next(table)) >= 0; i++) {
         has = is_locked(inherited, table, fd);
         late = i % 256 == 0 && process_now() >= inherited->until;

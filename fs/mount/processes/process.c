@@ -54,11 +54,13 @@ static size_t numbers_after(const char *text, const char *name, pid_t *numbers, 
 
 static bool parse_status(const char *text, struct process *process)
 {
-    pid_t uids[2] = {0}; /* real, effective; the cast below restores a uid that wrapped */
+    pid_t uids[2] = {0}, gids[2] = {0}; /* real, effective; the casts below restore an id that wrapped */
     if (numbers_after(text, "\nTgid:", &process->pid, 1) != 1 ||
         numbers_after(text, "\nPPid:", &process->parent, 1) != 1 || numbers_after(text, "\nUid:", uids, 2) != 2)
         return false;
     process->uid = (uid_t)uids[1];
+    numbers_after(text, "\nGid:", gids, 2);
+    process->gid = (gid_t)gids[1];
     process->depth = numbers_after(text, "\nNStgid:", process->numbers, PROCESS_NAMESPACES);
     numbers_after(text, "\nNSpgid:", &process->group, 1);
     return process->depth > 0;
@@ -73,14 +75,31 @@ bool process_read(pid_t tid, struct process *process)
     return known;
 }
 
+static bool has_signal(const char *status, const char *name, int number)
+{
+    const char *at = strstr(status, name);
+    return at && (strtoull(at + strlen(name), NULL, 16) >> (number - 1) & 1);
+}
+
 /* The kernel turns a fatal signal into a pending SIGKILL, unless the signal makes a core dump. */
 bool process_survives(pid_t tid)
 {
     char *text = read_proc_file(tid, "status");
-    const char *at = text ? strstr(text, "\nSigPnd:") : NULL;
-    const bool survives = at && !(strtoull(at + strlen("\nSigPnd:"), NULL, 16) & 1u << (SIGKILL - 1));
+    const bool survives = text && !has_signal(text, "\nSigPnd:", SIGKILL);
     free(text);
     return survives;
+}
+
+bool process_is_interrupted(pid_t tid)
+{
+    static const int numbers[] = {SIGKILL, SIGINT, SIGQUIT};
+    char *text = read_proc_file(tid, "status");
+    bool is_interrupted = false;
+    for (size_t i = 0; text && i < sizeof numbers / sizeof *numbers; i++)
+        is_interrupted |= (has_signal(text, "\nSigPnd:", numbers[i]) || has_signal(text, "\nShdPnd:", numbers[i])) &&
+                          !has_signal(text, "\nSigBlk:", numbers[i]);
+    free(text);
+    return is_interrupted;
 }
 
 /* Calls `visit` for each supplementary group of a thread until it returns true. Returns whether it did. */
@@ -147,15 +166,21 @@ uint64_t process_cwd(pid_t tid, dev_t device)
     return makedev(found.stx_dev_major, found.stx_dev_minor) == device ? found.stx_ino : 0;
 }
 
-bool process_mount_is_on(pid_t pid, int64_t mount_id, dev_t device)
+static dev_t listed_device(pid_t pid, int64_t mount_id)
 {
     struct mountinfo table;
-    bool found = false;
+    dev_t device = 0;
     mountinfo_open(&table, pid);
-    while (!found && mountinfo_next(&table))
-        found = table.id == mount_id && table.device == device;
+    while (!device && mountinfo_next(&table))
+        device = table.id == mount_id ? table.device : 0;
     mountinfo_close(&table);
-    return found;
+    return device;
+}
+
+dev_t process_mount_device(pid_t pid, int64_t mount_id)
+{
+    const dev_t device = listed_device(pid, mount_id);
+    return device ? device : listed_device(0, mount_id);
 }
 
 int process_open(pid_t pid)

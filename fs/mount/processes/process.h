@@ -20,6 +20,7 @@ enum {
 struct process {
     pid_t pid;                         /* The thread group's id. */
     uid_t uid;                         /* The effective user. */
+    gid_t gid;                         /* The effective group. */
     pid_t parent;                      /* 0 if there is none, or if it is outside our pid namespace. */
     pid_t group;                       /* The process group, or 0 if it is outside our pid namespace. */
     size_t depth;                      /* The length of `numbers`. */
@@ -38,6 +39,8 @@ size_t process_command(pid_t pid, char to[LIMIT_COMMAND_BYTES]);
 
 /* Returns whether the thread exists and has no fatal signal pending. */
 bool process_survives(pid_t tid);
+/* Returns whether the thread has a fatal signal, SIGINT or SIGQUIT pending. Returns false if /proc does not say. */
+bool process_is_interrupted(pid_t tid);
 
 /* Returns whether gid is one of the thread's supplementary groups. */
 bool process_in_group(pid_t tid, gid_t gid);
@@ -56,8 +59,9 @@ mode_t process_umask(pid_t tid);
  * The thread must be waiting for this mount, and not in execve. */
 uint64_t process_cwd(pid_t tid, dev_t device);
 
-/* Returns whether a mount in the process's mount namespace is on this device. */
-bool process_mount_is_on(pid_t pid, int64_t mount_id, dev_t device);
+/* Returns the device of a mount that the process uses, or 0 if that is unknown. After chroot(2) or unshare(2), only
+ * our own table of mounts may list it. */
+dev_t process_mount_device(pid_t pid, int64_t mount_id);
 
 /* Visits all processes until a visit returns true. Returns whether one did. */
 bool process_each(bool (*visit)(void *arg, const struct process *process), void *arg);

@@ -15,8 +15,8 @@
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/events/path_units.h"
-#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/retry.h"
+#include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/session/resend.h"
 #include "proto/base/memory.h"
@@ -129,7 +129,7 @@ static void await_tree(struct early *early, const struct fuse_in_header *in)
     if (path_units_is_systemd(tid)) {
         path_units_refused(early->mount, 0);
         send_error(early, in, ENOENT);
-    } else if (early->mount->kernel_permissions && caller_retry(tid) == CALLER_RETRIES) {
+    } else if (early->mount->kernel_permissions && inquire_fails_if_stale(tid) == ANSWER_NO) {
         early->retrying[early->retries++ % RETRYING_MAX] = tid;
         retry_expect_thread(early->mount, tid); /* A second ESTALE would reach the program. */
         send_error(early, in, ESTALE);
@@ -190,7 +190,7 @@ static bool waits_at_once(const struct fuse_in_header *in)
     const pid_t tid = (pid_t)in->pid;
     if (path_units_is_systemd(tid))
         return false;
-    return (in->unique & REQUEST_RESENT) || (in->opcode == FUSE_GETATTR && caller_retry(tid) == CALLER_FAILS);
+    return (in->unique & REQUEST_RESENT) || (in->opcode == FUSE_GETATTR && inquire_fails_if_stale(tid) == ANSWER_YES);
 }
 
 static void handle_request(struct early *early, struct fuse_in_header *in)

@@ -37,6 +37,7 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
@@ -293,7 +294,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .fdtables = fdtables_new(),
         .authors = authors_new(),
         .handles = handles_new(options->handover),
-        .writeback = writeback_new(commits_due, mount),
+        .writeback = writeback_new(visits_serve, mount),
         .closes = closes_new(mount),
         .templates = templates_new(),
         .backups = backups_new(),

@@ -3,6 +3,7 @@
 #include <utlist.h>
 
 #include "fs/mount/written/pending.h"
+#include "fs/mount/written/reader.h"
 
 /* --- success --- */
 
@@ -16,7 +17,7 @@ static void commit_here(struct written *written, const struct pending_version *v
     now.mtime_ns = version->mtime_ns ? version->mtime_ns : now.mtime_ns;
     if (version->stage.open)
         stage_apply(&version->stage, &now.data);
-    if (version->sponsor && version->sponsor->append.len &&
+    if (pending_appends(version) &&
         data_edit(now.data, &(struct edit){EDIT_APPEND, 0, version->sponsor->append}, 1, &longer) == ERR_OK) {
         data_unref(now.data);
         now.data = longer;
@@ -25,15 +26,16 @@ static void commit_here(struct written *written, const struct pending_version *v
     data_unref(now.data);
 }
 
-static void move_process_on(struct written *written, struct descriptor *descriptor)
+/* Another host may have replaced the file between a process's write and its commit. */
+static void move_process_on(struct written *written, const struct descriptor *writer)
 {
-    struct written_file *file = descriptor->file;
-    if (descriptor->behind_prev)
-        generation_enter(written, descriptor, file->generation);
-    if (descriptor->opener)
-        generation_changed_by(written, file, &(struct family){1, {descriptor->opener}});
-    if (descriptor->writer)
-        generation_changed_by(written, file, &(struct family){1, {descriptor->writer}});
+    struct descriptor *reader;
+    DL_FOREACH((writer->file->behind ? writer->file->descriptors : NULL), reader)
+    {
+        if (reader->behind_prev && reader->scan != SCAN_KEEPS && reader->opener &&
+            (reader->opener == writer->opener || reader->opener == writer->writer))
+            reader_move_on(written, reader);
+    }
 }
 
 /* The readers of the version go on with the file, unless the tree has already replaced that content again. */
@@ -48,37 +50,39 @@ static void move_readers_on(struct written *written, const struct pending_versio
         if (descriptor->generation != version->generation)
             continue;
         descriptor->generation = file->generation;
-        generation_enter(written, descriptor, file->generation);
+        descriptor->bookmark->rewrites = file->committed.rewrites;
     }
     for (size_t i = 0; i < version->writer_count; i++)
         move_process_on(written, version->writers[i]);
-    if (version->subject && version->changed)
+    if (version->subject && version->changes)
         move_process_on(written, version->subject);
-    generation_changed_by(written, file, &version->family);
 }
 
 static void succeed(struct written *written, struct pending_version *version)
 {
     struct written_file *file = version->file;
-    const uint64_t changed = version->changed;
     move_readers_on(written, version);
     if (version->subject && version->sponsor && version->sponsor->closes && version->writer_count)
         version->subject->bookmark->unclosed = false;
     pending_end(written, version, ERR_OK);
-    pending_supersede(written, file, changed);
+    generation_refresh(written, file);
 }
 
 /* --- failure --- */
 
-static bool is_outage(int code)
+/* Makes a SENT version the first QUEUED one, or fails it if a writer has got an error meanwhile. */
+static void requeue(struct written *written, struct pending_version *version)
 {
-    return code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN;
+    pending_place(version, version->file); /* A descriptor that has moved may have brought a second SENT version. */
+    pending_enter(written, version, PENDING_QUEUED);
+    truncation_restage(written, version);
+    pending_fail_broken(written, version->file);
 }
 
 static bool has_final_waiter(const struct pending_version *version)
 {
     for (size_t i = 0; i < version->waiter_count; i++)
-        if (version->waiters[i]->final)
+        if (version->waiters[i].waiter->final && !version->waiters[i].is_bystander)
             return true;
     return false;
 }
@@ -86,7 +90,7 @@ static bool has_final_waiter(const struct pending_version *version)
 /* Only buffered writes are sent again, and never an append. If the commit did succeed, the repetition adds
  * nothing, but it overwrites what another host has written to the same bytes since. This lets a log that stays open
  * survive an outage. */
-static void put_off(struct written *written, struct written_file *file, int code, uint64_t now_ms)
+static void put_off(struct written *written, struct written_file *file, int code)
 {
     struct pending_version *version = file->versions, *next;
     while (version && pending_is_sealed(version)) {
@@ -102,7 +106,7 @@ static void put_off(struct written *written, struct written_file *file, int code
         pending_answer(written, version, code);
         version->subject = NULL;
         if (version->writer_count)
-            timer_set(written, &version->timer, now_ms);
+            timer_set(written, &version->timer);
         else
             pending_end(written, version, code);
     }
@@ -111,7 +115,7 @@ static void put_off(struct written *written, struct written_file *file, int code
 /* A descriptor whose path has failed its check has no file to write to. */
 static void fail(struct written *written, struct pending_version *version, int code)
 {
-    struct descriptor *checked = version->writer_count || version->changed ? NULL : version->subject;
+    struct descriptor *checked = version->writer_count || version->changes ? NULL : version->subject;
     if (checked && !is_outage(code))
         descriptor_break(written, checked, code);
     pending_fail(written, version, code);
@@ -121,25 +125,38 @@ static void fail(struct written *written, struct pending_version *version, int c
  * a rewrite would end as an empty file. */
 static bool outlives_append(const struct pending_version *version)
 {
-    const bool appends = version->sponsor && version->sponsor->append.len;
-    return appends && version->writer_count && !(version->stage.open && pending_has_writer(version, version->subject));
+    return pending_appends(version) && version->writer_count &&
+           !(version->stage.open && pending_has_writer(version, version->subject));
 }
 
 static void refuse_append(struct written *written, struct pending_version *version, int code)
 {
-    assert(version->waiters[0] == version->sponsor);
+    size_t at = 0;
+    while (version->waiters[at].waiter != version->sponsor)
+        at++;
     waiter_answer(written, version->sponsor, code);
-    version->waiters[0] = version->waiters[--version->waiter_count];
+    version->waiters[at] = version->waiters[--version->waiter_count];
     version->sponsor = NULL;
     version->subject = NULL;
-    pending_requeue(written, version);
+    requeue(written, version);
 }
 
-void written_answered(struct written *written, struct pending_version *version, int code, uint64_t now_ms)
+static bool is_unheard(const struct pending_version *version)
+{
+    for (size_t i = 0; i < version->waiter_count; i++)
+        if (!version->waiters[i].is_bystander)
+            return false;
+    return version->writer_count;
+}
+
+struct commit_end written_answered(struct written *written, struct pending_version *version, int code)
 {
     struct written_file *file = version->file;
     const enum file_state state = file->committed.state;
     assert(version->state == PENDING_SENT && !version->send_prev);
+    const struct commit_end end = {file->owner, is_unheard(version)};
+    if (code == ERR_OK || code == ERR_BASE_CHANGED)
+        truncations_place(version);
     if (code == ERR_NO_NODE && state == FILE_LOST)
         code = ERR_SESSION_EXPIRED;
     if (code == ERR_NO_NODE || (code == ERR_OK && state == FILE_TEXT)) {
@@ -149,17 +166,18 @@ void written_answered(struct written *written, struct pending_version *version, 
     if (code == ERR_OK) {
         succeed(written, version);
     } else if (is_outage(code) && version->session == written->session) {
-        pending_requeue(written, version);
-        put_off(written, file, code, now_ms);
-        return;
+        requeue(written, version);
+        put_off(written, file, code);
+        return end;
     } else if (code == ERR_BASE_CHANGED && version->session == written->session) {
-        version->missed_base = true;
-        pending_requeue(written, version);
+        version->misses++;
+        requeue(written, version);
     } else if (outlives_append(version) && version->session == written->session) {
         refuse_append(written, version, code);
     } else {
         fail(written, version, code);
     }
-    timers_catch_up(written, file, now_ms);
+    timers_catch_up(written, file);
     pending_send_next(written, file);
+    return end;
 }

@@ -1,25 +1,44 @@
-/* bookmark.h - the part of a descriptor's state (written.h) that outlives a worker. It lies in the handover. */
+/* bookmark.h - the part of a descriptor's state (written.h) that outlives a worker. It lies in the handover. Only the
+ * state machine changes it. */
 #ifndef PACT_BOOKMARK_H
 #define PACT_BOOKMARK_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How far a descriptor is with its generation. The later values let more kinds of read move it on. */
+/* How far a reader is with its version. The later values let more kinds of read move it on. */
 enum progress {
-    PROGRESS_INSIDE,   /* It has read nothing, or its last read ended before the end. */
-    PROGRESS_AT_END,   /* Its last read reached the end, so fstat(2) shows the newest generation. */
-    PROGRESS_PAST_END, /* It has got end-of-file, so the next read beyond the end moves on. */
-    PROGRESS_TOLD,     /* fstat(2) has shown the newest generation, so a read at offset 0 moves on too. */
-    PROGRESS_LOCKED,   /* Its process may hold a new lock, so each read moves on that does not continue the last. */
+    PROGRESS_UNREAD,   /* It has never read. */
+    PROGRESS_INSIDE,   /* It has not read up to the end of this version. */
+    PROGRESS_AT_END,   /* Its last read reached the end, so fstat(2) shows the newest version. */
+    PROGRESS_PAST_END, /* It has got end-of-file since `ended_ms`. */
+    PROGRESS_TOLD,     /* fstat(2) has shown the newest version, so a read at the start or at the end moves on. */
+};
+
+/* How far a writer is with the rewrite that its O_TRUNC has begun. */
+enum rewrite {
+    REWRITE_NONE,
+    REWRITE_SILENT,    /* It has not written yet. */
+    REWRITE_OVERTAKEN, /* Another process has filled the file meanwhile, so the first write empties the file again. */
+    REWRITE_WRITES,    /* Its close overtakes the silent descriptors of other processes. */
+};
+
+/* Who has a descriptor, as far as the closes have shown. */
+enum user {
+    USED_BY_OPENER,
+    USED_BY_HEIRS,  /* The opener has closed it, but other processes may have got it from the opener. */
+    USED_BY_NOBODY, /* The last close is over, and the RELEASE is under way. */
 };
 
 struct bookmark {
-    uint32_t rewrites; /* node_stat.rewrites of the generation that it reads */
-    uint32_t size;     /* The bytes of that generation, when the descriptor last looked. */
-    /* The child of the opener that replaced the file, or 0. The caller tells when the child has ended. */
-    int32_t replaced_by;
+    uint32_t rewrites;           /* node_stat.rewrites of its generation, or UINT32_MAX if that is not committed */
+    uint32_t size;               /* The bytes that it keeps. With 0, it has no version to stay with. */
+    uint32_t read_from, read_to; /* The bytes of its last read. */
+    uint64_t ended_ms;
+    int32_t replaced_by; /* The child of the opener that has written a newer version, or 0. */
     enum progress progress;
+    enum rewrite rewrite;
+    enum user user;
     bool has_read_start; /* It has read at offset 0. */
     bool dirty;          /* Changes that were made through it are not committed yet, or were lost. */
     bool creates;        /* It has to publish or remove its file, if the file is unborn. */

@@ -1,4 +1,4 @@
-/* Asserts the invariants of written.h. */
+/* Asserts the invariants of machine.h. */
 #include <assert.h>
 #include <utlist.h>
 
@@ -7,8 +7,7 @@
 static void check_writer(const struct pending_version *version, const struct descriptor *writer)
 {
     assert(writer->file == version->file);
-    assert(pending_is_sealed(version) || pending_of(writer) == version); /* 3 */
-    assert(!writer->error || version->state == PENDING_SENT);            /* 5 */
+    assert(!writer->error || version->state == PENDING_SENT); /* 5 */
 }
 
 static void check_version(const struct pending_version *version)
@@ -17,12 +16,14 @@ static void check_version(const struct pending_version *version)
     assert(is_first || pending_is_sealed(version->prev) || !pending_is_sealed(version)); /* 1 */
     assert(is_first || version->prev->state == PENDING_SENT || version->state != PENDING_SENT);
     if (!pending_is_sealed(version)) /* 2 */
-        assert(version->writer_count && !version->waiter_count && !version->sponsor && !version->subject);
+        assert(!version->next && version->writer_count && !version->sponsor && !version->subject);
     if (version->state == PENDING_WRITTEN || (version->state == PENDING_QUEUED && is_first)) /* 4 */
         assert(version->timer.due_ms);
-    assert(version->state != PENDING_EMPTY || !version->written_ms);
+    assert(version->state != PENDING_EMPTY || (!version->written_ms && !version->waiter_count));
     assert(version->state != PENDING_WRITTEN || version->written_ms);
     assert(!version->send_prev || version->state == PENDING_SENT);
+    assert(version->truncation.state == TRUNCATION_NONE || pending_is_whole(version)); /* 9 */
+    assert(version->truncation.state != TRUNCATION_LAPSED || version->state == PENDING_SENT);
     stage_check(&version->stage);
     for (size_t i = 0; i < version->writer_count; i++)
         check_writer(version, version->writers[i]);
@@ -39,6 +40,17 @@ static bool has_generation(const struct written_file *file, uint64_t generation)
     return file->generation == generation;
 }
 
+static void check_kept(const struct descriptor *descriptor)
+{
+    const bool is_current = has_generation(descriptor->file, descriptor->generation);
+    if (descriptor_is_reader(descriptor))
+        assert(!descriptor->behind_prev == (is_current && descriptor->scan != SCAN_KEEPS)); /* 7 */
+    else
+        assert(!descriptor->behind_prev && !descriptor->kept && !descriptor->bookmark->size); /* 3 */
+    assert(is_current || descriptor->scan == SCAN_NONE);
+    assert(!descriptor->old == !(descriptor->behind_prev && descriptor->kept));
+}
+
 static void check_descriptors(const struct written_file *file)
 {
     const struct descriptor *descriptor;
@@ -46,8 +58,8 @@ static void check_descriptors(const struct written_file *file)
     DL_FOREACH(file->descriptors, descriptor)
     {
         assert(descriptor->file == file);
-        assert(!descriptor->behind_prev == has_generation(file, descriptor->generation)); /* 7 */
-        assert(descriptor->bookmark->dirty == pending_is_dirty(descriptor));              /* 6 */
+        check_kept(descriptor);
+        assert(descriptor->bookmark->dirty == pending_is_dirty(descriptor)); /* 6 */
         writers += descriptor->writes;
         behind += descriptor->behind_prev != NULL;
     }
@@ -75,11 +87,11 @@ void written_check(const struct written *written)
             check_descriptors(version->file);
         bytes += version->stage.bytes;
     }
-    assert(bytes == written->bytes); /* 8 */
+    assert(bytes == written->bytes && written->old_bytes <= LIMIT_OLD_BYTES); /* 8 */
     check_timers(written);
     DL_FOREACH2(written->behind, descriptor, behind_next)
     {
-        assert(descriptor->reads && !has_generation(descriptor->file, descriptor->generation));
+        check_kept(descriptor);
     }
     DL_FOREACH2(written->unreported, descriptor, unreported_next)
     {

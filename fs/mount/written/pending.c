@@ -4,15 +4,8 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/mount/written/reader.h"
 #include "proto/base/memory.h"
-
-bool family_has(const struct family *family, int32_t pid)
-{
-    for (unsigned i = 0; i < family->count; i++)
-        if (family->pids[i] == pid)
-            return true;
-    return false;
-}
 
 /* --- timers --- */
 
@@ -23,15 +16,26 @@ void timer_cancel(struct written *written, struct written_timer *timer)
     timer->due_ms = 0;
 }
 
-/* All timers have the same interval, so the newest comes last. Threads read the clock before they get the machine's
- * lock, so a time may be slightly older than the previous one. */
-void timer_set(struct written *written, struct written_timer *timer, uint64_t now_ms)
+/* Most timers have the same interval, so the search begins at the end. */
+void timer_set_at(struct written *written, struct written_timer *timer, uint64_t due_ms)
 {
     timer_cancel(written, timer);
-    timer->due_ms = now_ms + written->interval_ms;
-    if (written->timers && written->timers->prev->due_ms > timer->due_ms)
-        timer->due_ms = written->timers->prev->due_ms;
-    DL_APPEND(written->timers, timer);
+    timer->due_ms = due_ms;
+    struct written_timer *before = written->timers ? written->timers->prev : NULL;
+    while (before && before->due_ms > due_ms)
+        before = before == written->timers ? NULL : before->prev;
+    DL_APPEND_ELEM(written->timers, before, timer);
+}
+
+void timer_set(struct written *written, struct written_timer *timer)
+{
+    timer_set_at(written, timer, written->now_ms + written->interval_ms);
+}
+
+void visits_wake(struct written *written, const struct written_file *file)
+{
+    if (file->visits)
+        written->visits_due_ms = written->now_ms;
 }
 
 /* --- properties --- */
@@ -44,25 +48,57 @@ bool pending_has_writer(const struct pending_version *version, const struct desc
     return false;
 }
 
-bool pending_is_owned(const struct pending_version *version, const struct family *family)
+bool pending_is_of(const struct pending_version *version, int32_t pid)
 {
-    for (size_t i = 0; i < version->writer_count; i++)
-        if (family_has(family, version->writers[i]->opener) || family_has(family, version->writers[i]->writer))
+    for (size_t i = 0; pid && i < version->writer_count; i++)
+        if (version->writers[i]->opener == pid || version->writers[i]->writer == pid)
             return true;
     return false;
 }
 
-bool pending_is_public(const struct pending_version *version)
+bool pending_is_owned(const struct pending_version *version, const struct family *family)
 {
-    return !pending_is_whole(version) || version->mapped || version->file->committed.state != FILE_NAMED;
+    for (unsigned i = 0; i < family->count; i++)
+        if (pending_is_of(version, family->pids[i]))
+            return true;
+    return false;
 }
 
-bool pending_dies_with(const struct pending_version *version, int32_t opener)
+bool pending_is_around(const struct pending_version *version, const struct family *family)
+{
+    for (size_t i = 0; i < version->writer_count; i++) {
+        const struct descriptor *writer = version->writers[i];
+        const struct pid_range started = {writer->newest_pid, family->newest_pid};
+        for (unsigned place = 0; place < family->count; place++)
+            if ((family->pids[place] == writer->opener || family->pids[place] == writer->writer) &&
+                (!place || pid_range_has(started, family->pids[place - 1])))
+                return true;
+    }
+    return false;
+}
+
+bool pending_has_author(const struct pending_version *version, int32_t pid)
+{
+    for (unsigned i = 0; i < version->author_count; i++)
+        if (version->authors[i] == pid)
+            return true;
+    return false;
+}
+
+bool pending_outlives_kills(const struct pending_version *version)
 {
     for (size_t i = 0; i < version->writer_count; i++)
-        if (version->writers[i]->opener != opener || version->writers[i]->bookmark->keeps_writes)
+        if (version->writers[i]->bookmark->keeps_writes)
+            return true;
+    return version->is_spared || pending_is_sealed(version);
+}
+
+bool pending_is_doomed(const struct pending_version *version)
+{
+    for (size_t i = 0; version && i < version->writer_count; i++)
+        if (!version->writers[i]->killed)
             return false;
-    return pending_is_open(version);
+    return version && !version->author_count && !pending_outlives_kills(version);
 }
 
 bool pending_is_alone(const struct pending_version *version, const struct descriptor *descriptor)
@@ -75,20 +111,14 @@ bool pending_is_alone(const struct pending_version *version, const struct descri
 
 struct pending_version *pending_of(const struct descriptor *descriptor)
 {
-    struct pending_version *version;
-    DL_FOREACH(descriptor->file->versions, version)
-    {
-        if (!pending_is_sealed(version) && pending_has_writer(version, descriptor))
-            break;
-    }
-    return version;
+    struct pending_version *buffer = pending_buffer(descriptor->file);
+    return buffer && pending_has_writer(buffer, descriptor) ? buffer : NULL;
 }
 
-/* The next worker can create a file again, and an unborn file is empty without a truncation. A DORMANT truncation
- * counts, because without it the descriptor's next write would land in another writer's content. */
+/* The next worker can create a file again, and an unborn file is empty without a truncation. */
 static bool has_changes(const struct pending_version *version)
 {
-    return version->written_ms || version->attr.mask || (version->stage.open && version->changed);
+    return version->written_ms || version->attr.mask || (version->stage.open && version->changes);
 }
 
 bool pending_is_dirty(const struct descriptor *descriptor)
@@ -125,16 +155,35 @@ void pending_place(struct pending_version *version, struct written_file *file)
     DL_PREPEND_ELEM(file->versions, later, version);
 }
 
-struct pending_version *pending_new(struct written *written, struct written_file *file, const struct actor *actor)
+struct pending_version *pending_new(struct written *written, struct written_file *file, struct author author)
 {
     struct pending_version *version = mem_new(sizeof *version);
     version->state = PENDING_EMPTY;
-    version->author = actor->author;
+    version->author = author;
     version->session = written->session;
     version->timer.version = version;
     pending_place(version, file);
     DL_APPEND2(written->versions, version, all_prev, all_next);
     return version;
+}
+
+void pending_enter(struct written *written, struct pending_version *version, enum pending_state state)
+{
+    static const bool transitions[PENDING_SENT + 1][PENDING_SENT + 1] = {
+        [PENDING_EMPTY] = {[PENDING_WRITTEN] = true, [PENDING_QUEUED] = true},
+        [PENDING_WRITTEN] = {[PENDING_EMPTY] = true, [PENDING_QUEUED] = true},
+        [PENDING_QUEUED] = {[PENDING_SENT] = true},
+        [PENDING_SENT] = {[PENDING_QUEUED] = true},
+    };
+    assert(transitions[version->state][state]);
+    version->state = state;
+    timer_cancel(written, &version->timer);
+    if (state == PENDING_WRITTEN)
+        timer_set(written, &version->timer);
+    if (pending_is_sealed(version))
+        visits_wake(written, version->file);
+    else
+        version->written_ms = state == PENDING_WRITTEN ? written->now_ms : 0;
 }
 
 void pending_join(struct pending_version *version, struct descriptor *descriptor)
@@ -147,6 +196,39 @@ void pending_join(struct pending_version *version, struct descriptor *descriptor
     version->writers[version->writer_count++] = descriptor;
 }
 
+/* --- the content --- */
+
+void pending_edit(struct written *written, struct pending_version *version, struct edit edit)
+{
+    struct stage *stage = &version->stage;
+    written->bytes -= stage->bytes;
+    const int code = edit.kind == EDIT_PUT ? stage_write(stage, version->base, edit.offset, edit.data.at, edit.data.len)
+                     : edit.kind == EDIT_GROW ? stage_grow(stage, version->base, edit.offset)
+                                              : stage_truncate(stage, version->base, edit.offset);
+    assert(code == ERR_OK);
+    written->bytes += stage->bytes;
+}
+
+void pending_end_truncation(struct pending_version *version)
+{
+    data_unref(version->truncation.removed);
+    version->truncation = (struct truncation_place){0};
+}
+
+void pending_clear(struct written *written, struct pending_version *version)
+{
+    const struct sight last = {data_ref(version->stage.view), version->generation, version->mtime_ns};
+    const bool was_whole = pending_is_whole(version);
+    written->bytes -= version->stage.bytes;
+    stage_clear(&version->stage);
+    pending_end_truncation(version);
+    if (was_whole)
+        generation_end(written, version->file, last);
+    data_unref(last.data);
+    pending_mark(version);
+    visits_wake(written, version->file);
+}
+
 /* --- sealing and sending --- */
 
 void pending_send_next(struct written *written, struct written_file *file)
@@ -154,35 +236,26 @@ void pending_send_next(struct written *written, struct written_file *file)
     struct pending_version *version = file->versions;
     if (!version || version->state != PENDING_QUEUED)
         return;
-    version->state = PENDING_SENT;
+    pending_enter(written, version, PENDING_SENT);
     version->rewrites = file->committed.rewrites;
-    timer_cancel(written, &version->timer);
+    version->sent_at = written->counter;
     DL_APPEND2(written->to_send, version, send_prev, send_next);
 }
 
 /* The truncation of a new file would only remove what other hosts write to the file meanwhile. */
-static void drop_needless_truncation(struct written *written, struct pending_version *version)
+static bool truncates_needlessly(const struct pending_version *version)
 {
-    struct written_file *file = version->file;
+    const struct written_file *file = version->file;
     const bool is_empty = file->committed.state == FILE_UNBORN && !pending_is_sealed(file->versions);
-    if (version->written_ms || (version->changed && !is_empty))
-        return;
-    if (pending_is_whole(version)) {
-        generation_end(written, file, version->generation, NULL, 0);
-        /* Without the truncation, its family would see the content from before it until the commit ends. */
-        generation_changed_by(written, file, &version->family);
-    }
-    stage_clear(&version->stage);
-    pending_mark(version);
+    return version->stage.open && !version->written_ms && (is_empty || !version->changes);
 }
 
 void pending_seal(struct written *written, struct pending_version *version)
 {
-    assert(version->state != PENDING_DORMANT);
     if (!pending_is_sealed(version)) {
-        drop_needless_truncation(written, version);
-        version->state = PENDING_QUEUED;
-        timer_cancel(written, &version->timer);
+        if (truncates_needlessly(version))
+            pending_clear(written, version);
+        pending_enter(written, version, PENDING_QUEUED);
         pending_place(version, version->file);
         /* Once a part is committed, dropping the rest would protect no whole version. */
         for (size_t i = 0; i < version->writer_count; i++)
@@ -191,18 +264,28 @@ void pending_seal(struct written *written, struct pending_version *version)
     pending_send_next(written, version->file);
 }
 
-void pending_await(struct pending_version *version, struct waiter *waiter)
+void pending_await(struct pending_version *version, struct awaiting awaiting)
 {
-    assert(pending_is_sealed(version));
-    if (!waiter)
+    if (!awaiting.waiter)
         return;
     version->waiters =
         mem_reserve(version->waiters, &version->waiter_room, version->waiter_count + 1, sizeof *version->waiters);
-    version->waiters[version->waiter_count++] = waiter;
-    waiter->awaited++;
+    version->waiters[version->waiter_count++] = awaiting;
+    awaiting.waiter->awaited++;
+}
+
+void pending_commit(struct written *written, struct pending_version *version, struct waiter *waiter)
+{
+    pending_seal(written, version);
+    pending_await(version, (struct awaiting){.waiter = waiter});
 }
 
 /* --- the end --- */
+
+bool is_outage(int code)
+{
+    return code == ERR_NO_QUORUM || code == ERR_TOO_MANY || code == ERR_OUTCOME_UNKNOWN;
+}
 
 void waiter_answer(struct written *written, struct waiter *waiter, int code)
 {
@@ -213,27 +296,14 @@ void waiter_answer(struct written *written, struct waiter *waiter, int code)
         DL_APPEND(written->to_answer, waiter);
 }
 
+/* After an outage the writes may still come, so a bystander must not go on either. */
 void pending_answer(struct written *written, struct pending_version *version, int code)
 {
     for (size_t i = 0; i < version->waiter_count; i++)
-        waiter_answer(written, version->waiters[i], code);
+        waiter_answer(written, version->waiters[i].waiter,
+                      version->waiters[i].is_bystander && !is_outage(code) ? ERR_OK : code);
     version->waiter_count = 0;
     version->sponsor = NULL;
-}
-
-static void end_own_generation(struct written *written, const struct pending_version *version)
-{
-    if (pending_is_whole(version))
-        generation_end(written, version->file, version->generation, version->stage.view, version->mtime_ns);
-}
-
-void pending_suspend(struct written *written, struct pending_version *version)
-{
-    assert(pending_is_open(version));
-    version->state = PENDING_DORMANT;
-    timer_cancel(written, &version->timer);
-    end_own_generation(written, version);
-    version->generation = ++written->counter;
 }
 
 void pending_end(struct written *written, struct pending_version *version, int code)
@@ -244,14 +314,37 @@ void pending_end(struct written *written, struct pending_version *version, int c
     timer_cancel(written, &version->timer);
     DL_DELETE(version->file->versions, version);
     DL_DELETE2(written->versions, version, all_prev, all_next);
-    end_own_generation(written, version);
-    pending_mark(version);
-    written->bytes -= version->stage.bytes;
-    stage_clear(&version->stage);
+    pending_clear(written, version);
     data_unref(version->base);
     free(version->writers);
     free(version->waiters);
     free(version);
+}
+
+void pending_leave(struct written *written, struct descriptor *descriptor)
+{
+    struct pending_version *version, *next;
+    DL_FOREACH_SAFE(descriptor->file->versions, version, next)
+    {
+        size_t kept = 0;
+        for (size_t i = 0; i < version->writer_count; i++)
+            if (version->writers[i] != descriptor)
+                version->writers[kept++] = version->writers[i];
+        version->writer_count = kept;
+        if (version->subject == descriptor)
+            version->subject = NULL;
+        if (!kept && !pending_is_sealed(version))
+            pending_end(written, version, ERR_OK);
+    }
+    descriptor->bookmark->dirty = pending_is_dirty(descriptor);
+    timer_cancel(written, &descriptor->timer);
+}
+
+void descriptor_end_creating(struct written *written, struct descriptor *descriptor)
+{
+    if (descriptor->creator_prev)
+        DL_DELETE2(written->creators, descriptor, creator_prev, creator_next);
+    descriptor->creator_prev = NULL;
 }
 
 void descriptor_break(struct written *written, struct descriptor *descriptor, int code)
@@ -299,39 +392,4 @@ void pending_fail(struct written *written, struct pending_version *version, int 
     const struct written_file *file = version->file;
     lose(written, version, code);
     pending_fail_broken(written, file);
-}
-
-void pending_requeue(struct written *written, struct pending_version *version)
-{
-    assert(version->state == PENDING_SENT);
-    pending_place(version, version->file); /* A descriptor that has moved may have brought a second SENT version. */
-    version->state = PENDING_QUEUED;
-    pending_fail_broken(written, version->file);
-}
-
-static bool is_superseded(const struct pending_version *version, uint64_t changed)
-{
-    const bool appends = version->sponsor && version->sponsor->append.len;
-    const bool waits = version->state == PENDING_EMPTY || (version->state == PENDING_QUEUED && version->stage.open);
-    return waits && !version->written_ms && !appends && version->changed < changed;
-}
-
-/* A truncation that stays with its descriptor lets a later write begin a whole version after all. */
-void pending_supersede(struct written *written, struct written_file *file, uint64_t changed)
-{
-    struct pending_version *version, *next;
-    DL_FOREACH_SAFE(file->versions, version, next)
-    {
-        if (!is_superseded(version, changed))
-            continue;
-        if (version->attr.mask) {
-            end_own_generation(written, version);
-            stage_clear(&version->stage);
-            version->mtime_ns = 0;
-        } else if (version->state == PENDING_EMPTY && version->stage.open) {
-            pending_suspend(written, version);
-        } else {
-            pending_end(written, version, ERR_OK);
-        }
-    }
 }

@@ -1,5 +1,5 @@
-/* plant.h - bugs that can be planted in the machine of open files to try the simulator, one for each of the rules 1 to
- * 7 of pactfs-semantics(7). They are off, and no code at all, without -DPACT_PLANT. */
+/* plant.h - bugs that can be planted in the machine of open files to try the simulator. Each breaks the rule of WRITING
+ * in pactfs-semantics(7) with the given number. They are off, and no code at all, without -DPACT_PLANT. */
 #ifndef PACT_WRITTEN_PLANT_H
 #define PACT_WRITTEN_PLANT_H
 
@@ -7,13 +7,19 @@
 
 enum written_bug {
     WRITTEN_BUG_NONE,
-    WRITTEN_BUG_OWNED_BY_DESCRIPTOR, /* 1: a second descriptor of a process does not join the process's version */
-    WRITTEN_BUG_CLOSE_NOT_AWAITED,   /* 2: a close or fsync returns before its commit */
-    WRITTEN_BUG_ONLY_NAMED_FILE,     /* 3: an announcement commits only the files that it names */
-    WRITTEN_BUG_ATTR_FIRST,          /* 4: a change of attributes does not wait for the file's versions */
-    WRITTEN_BUG_APPEND_ANNOUNCES,    /* 5: an append commits the writer's other files */
-    WRITTEN_BUG_READER_FOLLOWS,      /* 6: a descriptor follows the file into a new generation */
-    WRITTEN_BUG_TIME_OF_COMMIT,      /* 7: a commit stores its own time, and not that of the last write */
+    WRITTEN_BUG_WRITER_MISSES_BUFFER,  /* 1: a writable descriptor does not see another process's buffered writes */
+    WRITTEN_BUG_GROWTH_TRUNCATES,      /* 1: fallocate sets the size, whatever other hosts have written */
+    WRITTEN_BUG_CLOSE_NOT_AWAITED,     /* 2: a close or fsync returns before its commit */
+    WRITTEN_BUG_ONLY_NAMED_FILE,       /* 3: an announcement commits only the files that it names */
+    WRITTEN_BUG_ONLY_OWN_BUFFERS,      /* 3: an announcement commits only the writes of the caller's family */
+    WRITTEN_BUG_ATTR_FIRST,            /* 4: a change of attributes does not wait for the file's versions */
+    WRITTEN_BUG_APPEND_ANNOUNCES,      /* 5: an append commits the writer's other files */
+    WRITTEN_BUG_NOBODY_WAITS,          /* 5: other processes do not wait for a rewrite */
+    WRITTEN_BUG_READER_FOLLOWS,        /* 6: a reader follows the file into a new generation */
+    WRITTEN_BUG_END_MOVES_ON,          /* 6: a second read at the end continues in the new version */
+    WRITTEN_BUG_TIME_OF_COMMIT,        /* 7: a commit stores its own time, and not that of the last write */
+    WRITTEN_BUG_KILL_DROPS_ALL,        /* 8: a kill drops what other processes have written */
+    WRITTEN_BUG_TRUNCATION_COMES_LAST, /* 11: a bare truncation removes what other hosts commit later */
 };
 
 extern enum written_bug written_planted;

@@ -1,338 +1,245 @@
-/* Decides which content and attributes a process and a descriptor see. */
-#include <assert.h>
+/* Decides which content a descriptor reads. */
 #include <utlist.h>
 
 #include "fs/mount/written/pending.h"
+#include "fs/mount/written/plant.h"
+#include "fs/mount/written/reader.h"
 #include "proto/base/number.h"
 
-/* What a caller would see if its descriptor moved on now. The data is borrowed. */
-struct sight {
-    struct data *data;
-    uint64_t generation;
-    int64_t mtime_ns;
-    struct pending_version *open; /* The version that it shows and that is not sealed, or NULL. */
-    bool own;                     /* It shows writes of the caller's or the opener's process. */
-};
+/* --- locks. Processes that share a slot move each other on, because a lost update is worse than a mix. --- */
 
-/* Returns whether the version writes over the file from its start, and may not have finished. */
-static bool overwrites(const struct pending_version *version)
+static size_t slot_of(int32_t pid)
 {
-    return pending_is_open(version) && version->stage.count && !version->stage.ranges[0].offset;
+    return (uint32_t)pid % LIMIT_LOCKERS;
 }
 
-bool written_has_foreign(const struct written *written, const struct written_file *file, const struct family *family,
-                         bool whole)
+/* The opener's readers move on at once, so only a process that has inherited a reader depends on its slot. */
+void written_locked(struct written *written, const struct family *family, bool certain)
 {
-    const struct pending_version *version = file ? file->versions : written->versions;
-    for (; version; version = file ? version->next : version->all_next)
-        if (version->writer_count && (!whole || pending_is_whole(version) || overwrites(version)) &&
-            !pending_is_owned(version, family))
-            return true;
-    return !file && written->unreported;
-}
-
-/* A descriptor belongs to its opener, and also to a caller that has inherited it. */
-static bool is_own_write(const struct pending_version *version, const struct descriptor *descriptor,
-                         const struct family *family)
-{
-    if (!descriptor)
-        return false;
-    const struct family opener = {descriptor->opener != 0, {descriptor->opener}};
-    const struct family caller = {family->count != 0, {family->pids[0]}};
-    return pending_has_writer(version, descriptor) || pending_is_owned(version, &opener) ||
-           pending_is_owned(version, &caller);
-}
-
-/* Returns how close a version is to the caller: 0 if it is hidden. Of rival versions the caller sees the closest. */
-static int closeness(const struct pending_version *version, const struct descriptor *descriptor,
-                     const struct family *family)
-{
-    if (version->state == PENDING_DORMANT)
-        return 0;
-    if (descriptor && pending_has_writer(version, descriptor))
-        return 3;
-    return is_own_write(version, descriptor, family) || pending_is_owned(version, family) ? 2
-                                                                                          : pending_is_public(version);
-}
-
-static struct pending_version *closest_open(const struct written_file *file, const struct descriptor *descriptor,
-                                            const struct family *family)
-{
-    struct pending_version *version, *closest = NULL;
-    int most = 1;
-    DL_FOREACH(file->versions, version)
-    {
-        const int its = pending_is_open(version) ? closeness(version, descriptor, family) : 0;
-        closest = its >= most ? version : closest;
-        most = its > most ? its : most;
-    }
-    return closest;
-}
-
-static bool is_shown(const struct pending_version *version, const struct sight *sight,
-                     const struct descriptor *descriptor, const struct family *family)
-{
-    return version == sight->open || (pending_is_sealed(version) && closeness(version, descriptor, family));
-}
-
-/* The descriptor may be NULL. */
-static struct sight look(struct written_file *file, const struct descriptor *descriptor, const struct family *family)
-{
-    struct sight sight = {file->committed.data, file->generation, file->committed.mtime_ns,
-                          closest_open(file, descriptor, family), false};
+    const int32_t pid = family_process(family);
+    struct locker *locker = &written->lockers[slot_of(pid)];
+    struct descriptor *reader, *next;
     const struct pending_version *version;
-    generation_rebase(file);
-    DL_FOREACH(file->versions, version)
-    {
-        if (!version->stage.open || !is_shown(version, &sight, descriptor, family))
-            continue;
-        sight.data = version->stage.view;
-        sight.own = is_own_write(version, descriptor, family) || (sight.own && sight.generation == version->generation);
-        sight.generation = version->generation;
-        sight.mtime_ns = version->mtime_ns;
-    }
-    sight.own |= descriptor && family_has(family, descriptor->bookmark->replaced_by);
-    return sight;
-}
-
-/* --- descriptors --- */
-
-static void enter_sight(struct written *written, struct descriptor *descriptor, const struct sight *sight)
-{
-    generation_enter(written, descriptor, sight->generation);
-    generation_keep(descriptor, sight->data, sight->mtime_ns);
-}
-
-void written_move_on(struct written *written, struct descriptor *descriptor, const struct family *family)
-{
-    const struct sight sight = look(descriptor->file, descriptor, family);
-    descriptor->scan = SCAN_NONE;
-    enter_sight(written, descriptor, &sight);
-}
-
-/* Returns whether the descriptor stays with another generation than that of the sight. It then has that generation's
- * newest content as `kept`. */
-static bool stays(struct descriptor *descriptor, const struct sight *sight)
-{
-    const struct written_file *file = descriptor->file;
-    if (sight->own || !descriptor->reads || descriptor->generation == sight->generation)
-        return false;
-    if (descriptor->generation == file->generation)
-        generation_keep(descriptor, file->committed.data, file->committed.mtime_ns);
-    return descriptor->bookmark->size > 0;
-}
-
-static bool moves_on_at(const struct descriptor *descriptor, uint64_t offset)
-{
-    const struct bookmark *bookmark = descriptor->bookmark;
-    if (!offset)
-        return bookmark->has_read_start || bookmark->progress >= PROGRESS_TOLD;
-    if (bookmark->progress == PROGRESS_LOCKED)
-        return !scan_continues(descriptor, offset);
-    return bookmark->progress >= PROGRESS_PAST_END && offset >= bookmark->size;
-}
-
-static void note_read(struct descriptor *descriptor, uint64_t offset, size_t len)
-{
-    struct bookmark *bookmark = descriptor->bookmark;
-    descriptor->read_from = offset;
-    descriptor->read_to = number_min(offset + len, bookmark->size);
-    descriptor->scan = offset >= bookmark->size ? SCAN_NONE : offset ? descriptor->scan : SCAN_FOLLOWS;
-    bookmark->has_read_start |= !offset;
-    bookmark->progress = offset >= bookmark->size         ? PROGRESS_PAST_END
-                         : offset + len >= bookmark->size ? PROGRESS_AT_END
-                                                          : PROGRESS_INSIDE;
-}
-
-static bool is_being_overwritten(const struct sight *sight, const struct descriptor *descriptor,
-                                 const struct family *family)
-{
-    const struct pending_version *version = sight->open;
-    if (!version || pending_is_whole(version) || version->mapped || version->file->committed.state != FILE_NAMED)
-        return false;
-    return overwrites(version) && data_size(version->base) && closeness(version, descriptor, family) == 1;
-}
-
-int written_read(struct written *written, struct descriptor *descriptor, const struct family *family, uint64_t offset,
-                 size_t len, struct data **data)
-{
-    struct sight sight = look(descriptor->file, descriptor, family);
-    if (sight.own)
-        descriptor->scan = SCAN_NONE;
-    if (scan_includes(written, descriptor, offset) && is_being_overwritten(&sight, descriptor, family))
-        sight.data = sight.open->base;
-    if (!stays(descriptor, &sight) || moves_on_at(descriptor, offset))
-        enter_sight(written, descriptor, &sight);
-    if (!descriptor->generation && offset < descriptor->bookmark->size)
-        return ERR_SESSION_EXPIRED;
-    note_read(descriptor, offset, len);
-    descriptor->read_at = written->counter;
-    *data = data_ref(descriptor->kept);
-    return ERR_OK;
-}
-
-/* A whole version becomes public once its writer's pages show it. So does one that was sized but not filled, as
- * programs do before mmap(2), and one whose file a writer maps: that writer's pages will join the version. */
-static void expose(struct written_file *file, const struct descriptor *descriptor, const struct family *family)
-{
-    struct pending_version *version;
-    DL_FOREACH(file->versions, version)
-    {
-        if (version->state == PENDING_DORMANT || !pending_is_whole(version))
-            continue;
-        version->mapped |= descriptor->writes || closeness(version, descriptor, family) > 1 ||
-                           version->stage.bytes < data_size(version->stage.view);
-    }
-}
-
-int written_fill(struct written *written, struct descriptor *descriptor, const struct family *family,
-                 struct data **data)
-{
-    descriptor->paged = true;
-    descriptor->scan = SCAN_NONE;
-    if (!descriptor->behind_prev || descriptor->writes)
-        expose(descriptor->file, descriptor, family);
-    const struct sight sight = look(descriptor->file, descriptor, family);
-    if (stays(descriptor, &sight) && descriptor->bookmark->progress < PROGRESS_TOLD)
-        return ERR_SESSION_EXPIRED;
-    enter_sight(written, descriptor, &sight);
-    descriptor->read_at = written->counter;
-    *data = data_ref(sight.data);
-    return ERR_OK;
-}
-
-/* --- attributes --- */
-
-static void show_version(const struct pending_version *version, struct node_stat *stat)
-{
-    const struct op_set_attr *attr = &version->attr;
-    const uint32_t set_id = attr->mask & ATTR_MODE ? attr->mode : stat->mode;
-    if (version->mtime_ns && stat->atime_ns == stat->mtime_ns)
-        stat->atime_ns = version->mtime_ns;
-    stat->mtime_ns = attr->mask & ATTR_MTIME ? attr->mtime_ns : version->mtime_ns ? version->mtime_ns : stat->mtime_ns;
-    stat->atime_ns = attr->mask & ATTR_ATIME ? attr->atime_ns : stat->atime_ns;
-    stat->ctime_ns = version->ctime_ns ? version->ctime_ns : stat->ctime_ns;
-    stat->mode = version->clears_set_id ? written_without_set_id(set_id) : set_id;
-    stat->uid = attr->mask & ATTR_UID ? attr->uid : stat->uid;
-    stat->gid = attr->mask & ATTR_GID ? attr->gid : stat->gid;
-}
-
-bool written_stat(struct written_file *file, const struct family *family, struct node_stat *stat)
-{
-    const struct sight sight = look(file, NULL, family);
-    const struct pending_version *version;
-    bool differs = file->committed.state == FILE_REMOVED || file->committed.state == FILE_LOST;
-    DL_FOREACH(file->versions, version)
-    {
-        if (!version->writer_count || !is_shown(version, &sight, NULL, family))
-            continue;
-        show_version(version, stat);
-        differs = true;
-    }
-    if (differs)
-        stat->size = data_size(sight.data);
-    return differs;
-}
-
-bool written_is_older(struct descriptor *descriptor, const struct family *family)
-{
-    const struct sight sight = look(descriptor->file, descriptor, family);
-    return stays(descriptor, &sight);
-}
-
-/* A descriptor that has read all of its generation is a follower or a poller, and must learn of the next one. */
-void written_fstat(struct descriptor *descriptor, uint64_t position, struct node_stat *stat)
-{
-    struct bookmark *bookmark = descriptor->bookmark;
-    const bool has_gone_back = position && position < bookmark->size;
-    if (bookmark->progress == PROGRESS_LOCKED && !has_gone_back)
+    locker->named_at = written->locked_at = ++written->counter;
+    for (unsigned i = 1; i < family->count; i++)
+        written->lockers[slot_of(family->pids[i])].named_at = written->counter;
+    if (!certain)
         return;
-    if (position >= bookmark->size || (bookmark->progress != PROGRESS_INSIDE && !has_gone_back)) {
-        bookmark->progress = PROGRESS_TOLD;
-        return;
+    if (locker->holder != pid)
+        locker->displaced_at = locker->held_at;
+    locker->holder = pid;
+    locker->held_at = written->counter;
+    DL_FOREACH_SAFE2(written->behind, reader, next, behind_next)
+    {
+        if (reader->opener == pid)
+            reader_move_on(written, reader);
     }
-    stat->size = bookmark->size;
-    stat->mtime_ns = descriptor->kept_mtime_ns ? descriptor->kept_mtime_ns : stat->mtime_ns;
+    DL_FOREACH2(written->versions, version, all_next)
+    {
+        if (pending_is_whole(version))
+            readers_move_on(written, version->file, pid);
+    }
 }
 
-uint64_t written_end(struct descriptor *descriptor, const struct family *family)
+bool reader_has_named(const struct written *written, const struct descriptor *reader, const struct family *family)
 {
-    const struct sight sight = look(descriptor->file, descriptor, family);
-    struct node_stat stat = {.size = data_size(sight.data)};
-    if (stays(descriptor, &sight))
-        written_fstat(descriptor, 0, &stat);
-    return stat.size;
-}
-
-/* Returns whether a descendant of the descriptor's opener is replacing the file, or has replaced it. */
-static bool is_replaced_by_child(const struct descriptor *descriptor)
-{
-    const struct pending_version *version;
-    DL_FOREACH(descriptor->file->versions, version)
-    {
-        if (version->state != PENDING_DORMANT && pending_is_whole(version) &&
-            family_has(&version->family, descriptor->opener))
-            return true;
-    }
-    return descriptor->bookmark->replaced_by;
-}
-
-/* The kernel ends a copy at its own size without asking. So that size must reach as far as any open descriptor may
- * read, for a copy through a descriptor that is behind must come to the mount to be refused. But the size must be exact
- * while the pages serve a descriptor that is not behind. If that descriptor sees a hidden version, the size of a caller
- * who does not see the version is not the exact one. The ancestors of a writer need the exact size too, because the
- * kernel derives the offset after an append from that size. */
-uint64_t written_kernel_size(struct written_file *file, uint64_t size)
-{
-    const struct descriptor *descriptor;
-    const struct pending_version *version;
-    uint64_t needed = 0;
-    bool is_hidden = false;
-    DL_FOREACH(file->versions, version)
-    {
-        if (version->state == PENDING_DORMANT || pending_is_public(version))
-            continue;
-        needed = number_max(needed, data_size(version->stage.view));
-        is_hidden = true;
-    }
-    DL_FOREACH((is_hidden || file->behind ? file->descriptors : NULL), descriptor)
-    {
-        const bool reads_on = descriptor->reads && descriptor->bookmark->progress < PROGRESS_PAST_END;
-        const struct sight sight = look(file, descriptor, &(struct family){0});
-        const bool sees_other_size = is_hidden && sight.own && data_size(sight.data) != size;
-        if (descriptor->paged && !descriptor->behind_prev && !sees_other_size)
-            return size;
-        if (reads_on && !is_replaced_by_child(descriptor) && !sight.own)
-            needed = number_max(needed, descriptor->bookmark->size);
-    }
-    return is_hidden ? needed : number_max(needed, size);
+    return written->lockers[slot_of(reader->opener)].named_at > reader->read_at ||
+           (family->count && written->lockers[slot_of(family->pids[0])].named_at > reader->read_at);
 }
 
 /* --- moving on --- */
 
-void written_locked(struct written *written, const struct family *family, bool certain)
+/* Returns whether the newest generation has uncommitted writes of the reader's opener or of the caller. */
+static bool shows_own_writes(const struct descriptor *reader, const struct family *family)
 {
-    struct descriptor *descriptor, *next;
-    for (unsigned i = 0; !i || i < family->count; i++) {
-        const int32_t pid = family->count ? family->pids[i] : 0;
-        const size_t slot = (uint32_t)pid % LIMIT_LOCKERS;
-        written->lockers[slot].at = ++written->counter;
-        if (certain)
-            continue;
-        written->lockers[slot].namer = pid;
-        written->lockers[slot].named_at = written->counter;
-    }
-    DL_FOREACH_SAFE2(written->behind, descriptor, next, behind_next)
+    const struct pending_version *version;
+    bool own = false;
+    DL_FOREACH(reader->file->versions, version)
     {
-        if (certain && family->count && descriptor->opener == family->pids[0])
-            written_move_on(written, descriptor, family);
-        else if (family->count ? family_has(family, descriptor->opener) : !descriptor->opener)
-            descriptor->bookmark->progress = PROGRESS_LOCKED;
+        if (version->stage.open)
+            own = (own && !pending_is_whole(version)) || pending_is_of(version, reader->opener) ||
+                  pending_is_of(version, family_process(family));
     }
+    return own;
 }
 
-void written_truncated(struct written *written, struct written_file *file, const struct family *family)
+/* Returns whether a process that has inherited the reader has locked, or has written the file. */
+static bool heir_has_acted(const struct written *written, const struct descriptor *reader, int32_t pid)
 {
-    scans_end(file, NULL, family);
-    generation_changed_by(written, file, family);
+    const struct locker *locker = &written->lockers[slot_of(pid)];
+    const uint64_t locked_at = locker->holder == pid ? locker->held_at : locker->displaced_at;
+    return pid && pid != reader->opener && (reader->changed_by == pid || locked_at > reader->read_at);
+}
+
+static bool must_move_on(const struct written *written, const struct descriptor *reader, const struct family *family)
+{
+    const int32_t child = reader->bookmark->replaced_by;
+    if (child && (family_has(family, child) || written->is_reaped(written->arg, child)))
+        return true;
+    if (reader->bookmark->progress == PROGRESS_UNREAD && reader_has_named(written, reader, family))
+        return true;
+    return shows_own_writes(reader, family) || heir_has_acted(written, reader, family_process(family));
+}
+
+static bool keeps_old(const struct descriptor *reader)
+{
+    return reader->behind_prev || reader_is_older(reader);
+}
+
+bool reader_catch_up(struct written *written, struct descriptor *descriptor, const struct family *family)
+{
+    if (!descriptor_is_reader(descriptor))
+        return false;
+    if (reader_has_named(written, descriptor, family))
+        reader_end_scan(written, descriptor);
+    if (descriptor->bookmark->size && !keeps_old(descriptor))
+        reader_show(written, descriptor, generation_newest(descriptor->file));
+    if (keeps_old(descriptor) && must_move_on(written, descriptor, family))
+        reader_move_on(written, descriptor);
+    return keeps_old(descriptor);
+}
+
+/* A shell reads a block and seeks back, so a read continues the last one if it begins anywhere inside it. */
+static bool is_seek(const struct bookmark *bookmark, uint64_t offset)
+{
+    return offset != bookmark->read_to && (offset <= bookmark->read_from || offset > bookmark->read_to);
+}
+
+/* Many programs read once more after the end. A follower shows itself by an fstat, or by its patience. */
+static bool follows_at_end(const struct written *written, struct descriptor *reader, const struct family *family)
+{
+    const struct bookmark *bookmark = reader->bookmark;
+    if (bookmark->progress != PROGRESS_PAST_END)
+        return bookmark->progress == PROGRESS_TOLD;
+    if (bookmark->ended_ms + END_OF_FILE_MS <= written->now_ms || reader_has_named(written, reader, family) ||
+        WRITTEN_BUG(END_MOVES_ON))
+        return true;
+    return reader->generation && content_same_start(reader->kept, generation_newest(reader->file).data, bookmark->size);
+}
+
+static bool moves_on_at(const struct written *written, struct descriptor *reader, const struct family *family,
+                        uint64_t offset)
+{
+    const struct bookmark *bookmark = reader->bookmark;
+    if (!offset && (bookmark->has_read_start || bookmark->progress == PROGRESS_TOLD))
+        return true;
+    if (is_seek(bookmark, offset) && written->locked_at > reader->read_at)
+        return true;
+    return offset >= bookmark->size && follows_at_end(written, reader, family);
+}
+
+/* --- reading --- */
+
+bool reader_must_wait(struct written *written, const struct descriptor *descriptor, const struct visit *visit)
+{
+    return descriptor_is_reader(descriptor) && written_must_wait(written, descriptor->file, visit);
+}
+
+/* A process may act on what it has read, so no kill and no later truncation may take that back. */
+static struct data *read_newest(struct descriptor *descriptor, const struct family *family)
+{
+    struct written_file *file = descriptor->file;
+    struct pending_version *buffer = pending_buffer(file);
+    const bool is_foreign = buffer && buffer->written_ms && !pending_has_author(buffer, family_process(family));
+    if (is_foreign && !pending_is_whole(buffer) && file->committed.state != FILE_UNBORN)
+        buffer->is_spared = true;
+    if (descriptor->bookmark->rewrite == REWRITE_OVERTAKEN)
+        descriptor->bookmark->rewrite = REWRITE_NONE;
+    if (WRITTEN_BUG(WRITER_MISSES_BUFFER) && is_foreign && descriptor->writes)
+        return data_ref(file->committed.data);
+    return data_ref(generation_newest(file).data);
+}
+
+/* If a first pass cannot wait for the commit of an overwrite, it keeps the version that it has opened. */
+static void keep_before_overwrite(struct written *written, struct descriptor *reader, const struct family *family)
+{
+    const struct pending_version *buffer = pending_overwrite(reader->file, family);
+    if (!buffer || buffer->stage.ranges[0].end >= data_size(buffer->base) ||
+        buffer->written_ms + written->interval_ms <= written->now_ms)
+        return;
+    kept_set(written, reader, buffer->base, reader->file->committed.mtime_ns);
+    reader->scan = SCAN_KEEPS;
+    kept_freeze(written, reader);
+}
+
+static int enter_newest(struct written *written, struct descriptor *reader, struct visit *visit, uint64_t offset)
+{
+    const bool scans = (!offset || reader->scan != SCAN_NONE) && !reader_has_named(written, reader, &visit->family);
+    visit->kind = scans ? VISIT_SCANS : VISIT_LOOKS;
+    if (reader_must_wait(written, reader, visit))
+        return ERR_BUSY;
+    reader_show(written, reader, generation_newest(reader->file));
+    reader->changed_by = reader->bookmark->replaced_by = 0;
+    if (scans && reader->bookmark->progress == PROGRESS_UNREAD)
+        keep_before_overwrite(written, reader, &visit->family);
+    return ERR_OK;
+}
+
+static void note_read(const struct written *written, struct descriptor *reader, uint64_t offset, size_t len)
+{
+    struct bookmark *bookmark = reader->bookmark;
+    if (offset >= bookmark->size && bookmark->progress != PROGRESS_PAST_END)
+        bookmark->ended_ms = written->now_ms;
+    bookmark->read_from = (uint32_t)number_min(offset, bookmark->size);
+    bookmark->read_to = (uint32_t)number_min(offset + len, bookmark->size);
+    bookmark->has_read_start |= !offset;
+    bookmark->progress = offset >= bookmark->size         ? PROGRESS_PAST_END
+                         : offset + len >= bookmark->size ? PROGRESS_AT_END
+                                                          : PROGRESS_INSIDE;
+    if (!offset && !reader->behind_prev)
+        reader->scan = SCAN_FOLLOWS;
+    reader->read_at = written->counter;
+}
+
+int written_read(struct written *written, struct descriptor *descriptor, struct visit *visit, uint64_t offset,
+                 size_t len, struct data **data)
+{
+    const struct family *family = &visit->family;
+    if (!descriptor_is_reader(descriptor)) {
+        *data = read_newest(descriptor, family);
+        return ERR_OK;
+    }
+    if (is_seek(descriptor->bookmark, offset))
+        reader_end_scan(written, descriptor);
+    if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, family, offset))
+        reader_move_on(written, descriptor);
+    if (!keeps_old(descriptor) && enter_newest(written, descriptor, visit, offset) != ERR_OK)
+        return ERR_BUSY;
+    if (!descriptor->generation && offset < descriptor->bookmark->size)
+        return ERR_SESSION_EXPIRED;
+    note_read(written, descriptor, offset, len);
+    *data = keeps_old(descriptor) ? data_ref(descriptor->kept) : read_newest(descriptor, family);
+    return ERR_OK;
+}
+
+static int fill_for_reader(struct written *written, struct descriptor *reader, const struct family *family,
+                           uint64_t offset, bool maps)
+{
+    struct bookmark *bookmark = reader->bookmark;
+    reader_end_scan(written, reader);
+    if (reader_catch_up(written, reader, family)) {
+        if (!maps && bookmark->progress != PROGRESS_TOLD && (offset || !reader_has_named(written, reader, family)))
+            return ERR_SESSION_EXPIRED;
+        reader_move_on(written, reader);
+    }
+    reader_show(written, reader, generation_newest(reader->file));
+    reader->read_at = written->counter;
+    bookmark->progress = bookmark->progress == PROGRESS_UNREAD ? PROGRESS_INSIDE : bookmark->progress;
+    return ERR_OK;
+}
+
+int written_fill(struct written *written, struct descriptor *descriptor, const struct family *family, uint64_t offset,
+                 bool maps, struct data **data)
+{
+    struct pending_version *buffer = pending_of(descriptor);
+    descriptor->paged = descriptor->file->paged = true;
+    if (buffer) {
+        buffer->mapped = true;
+        visits_wake(written, descriptor->file);
+    }
+    const int code =
+        descriptor_is_reader(descriptor) ? fill_for_reader(written, descriptor, family, offset, maps) : ERR_OK;
+    if (code == ERR_OK)
+        *data = read_newest(descriptor, family);
+    return code;
 }

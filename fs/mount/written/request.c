@@ -18,13 +18,29 @@ static enum write_end end_of(const struct written_commit *commit, bool has_edits
     return closes ? WRITE_CLOSES : WRITE_STAYS_OPEN;
 }
 
+/* Returns the number of edits. Older replicas can grow a file only by a write to its last byte. */
+static size_t edit_stage(struct commit_ops *ops, const struct stage *stage, uint32_t state_version)
+{
+    const size_t count = stage->open ? stage_edits(stage, ops->edits, &ops->bytes) : 0;
+    if (count && ops->edits[count - 1].kind == EDIT_GROW && state_version < STATE_VERSION_SPARING_EDITS) {
+        uint8_t *last = (uint8_t *)ops->bytes + stage->bytes;
+        ops->edits[count - 1] =
+            (struct edit){EDIT_PUT, stage->least - 1, {last, data_read(stage->view, stage->least - 1, last, 1)}};
+    }
+    return count;
+}
+
 static void build_write(struct commit_ops *ops, const struct written_commit *commit, uint64_t id,
                         uint32_t state_version)
 {
     const bool appends = commit->sponsor && commit->sponsor->append.len;
     /* Besides the ranges there may be two truncations and an append. */
     ops->edits = mem_array(commit->stage.count + 3, sizeof *ops->edits);
-    size_t count = commit->stage.open ? stage_edits(&commit->stage, ops->edits, &ops->bytes) : 0;
+    const bool removes_head = commit->head_size && state_version >= STATE_VERSION_SPARING_EDITS;
+    size_t count = removes_head ? 0 : edit_stage(ops, &commit->stage, state_version);
+    if (removes_head)
+        ops->edits[count++] =
+            (struct edit){EDIT_REMOVE_HEAD, commit->head_size, {commit->head_mark, sizeof commit->head_mark}};
     if (appends)
         ops->edits[count++] = (struct edit){EDIT_APPEND, 0, commit->sponsor->append};
     ops->write = (struct request){.kind = OP_WRITE,
@@ -33,7 +49,7 @@ static void build_write(struct commit_ops *ops, const struct written_commit *com
                                             .edits = ops->edits,
                                             .count = count,
                                             .end = end_of(commit, count, state_version)}};
-    if (commit->base_zxid)
+    if (commit->base_zxid && !removes_head)
         ops->write.write.base = (struct write_base){id, commit->base_zxid};
     /* No process has seen a time for an append, so the leader's clock orders the appends of all hosts. */
     if (!appends && state_version >= STATE_VERSION_WRITE_TIMES) {
@@ -58,6 +74,15 @@ void commit_ops_build(struct commit_ops *ops, const struct written_commit *commi
     ops->before.set_attr.mask &= commit->file_state == FILE_UNBORN ? ATTR_MODE | ATTR_UID | ATTR_GID : 0u;
     ops->after.set_attr.mask &= ~ops->before.set_attr.mask;
     build_write(ops, commit, id, state_version);
+}
+
+void commit_ops_unguard(struct commit_ops *ops, struct op_write *write)
+{
+    const struct edit last = ops->edits[write->count - 1];
+    ops->edits[0] = (struct edit){.kind = EDIT_TRUNCATE};
+    ops->edits[1] = last;
+    write->count = last.kind == EDIT_APPEND ? 2 : 1;
+    write->base = (struct write_base){0};
 }
 
 struct request commit_ops_request(struct commit_ops *ops)

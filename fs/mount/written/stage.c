@@ -114,11 +114,19 @@ int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
     return ERR_OK;
 }
 
+int stage_grow(struct stage *stage, struct data *base, uint64_t size)
+{
+    const int code = view_edit(stage, base, &(struct edit){.kind = EDIT_GROW, .offset = size});
+    if (code == ERR_OK)
+        stage->least = number_max(stage->least, size);
+    return code;
+}
+
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
 {
     uint8_t *at = mem_alloc((size_t)stage->bytes + 1);
     size_t count = 0;
-    uint64_t size = stage->low; /* after the edits so far, if truncated */
+    uint64_t size = stage->low; /* after the edits so far; a lower bound unless truncated */
     *bytes = at;
     if (stage->truncated)
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = stage->low};
@@ -133,6 +141,8 @@ size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
     }
     if (stage->truncated && size != data_size(stage->view))
         edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = data_size(stage->view)};
+    else if (!stage->truncated && size < stage->least)
+        edits[count++] = (struct edit){.kind = EDIT_GROW, .offset = stage->least};
     return count;
 }
 

@@ -33,17 +33,19 @@ struct stage {
     uint64_t bytes;
     bool truncated;
     uint64_t low;
+    uint64_t least; /* Unless it is truncated, the file has at least this size after the commit. */
 };
 
 void stage_check(const struct stage *stage);
 
-/* Both change nothing if they fail. `base` is the file as it is now, used if nothing is staged yet.
+/* These change nothing if they fail. `base` is the file as it is now, used if nothing is staged yet.
  * ERR_OK or ERR_TOO_BIG. */
 int stage_write(struct stage *stage, struct data *base, uint64_t offset, const void *at, size_t len);
 int stage_truncate(struct stage *stage, struct data *base, uint64_t size);
+int stage_grow(struct stage *stage, struct data *base, uint64_t size);
 
 /* Writes the staged changes to `edits` (room for `count` + 2) for one OP_WRITE and returns their number. The edits
- * borrow from *bytes, which the caller frees. */
+ * borrow from *bytes, which has one spare byte at its end, and which the caller frees. */
 size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes);
 
 /* For a stage that replaces the whole file: leaves out the blocks that `base` has already. The stage is then right only

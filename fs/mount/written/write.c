@@ -1,191 +1,196 @@
-/* The inputs that change a file's content or attributes, and those that tell what has become of a writer. */
+/* The inputs that change a file's content or attributes, and those that report the loss of such changes. */
 #include <assert.h>
 #include <utlist.h>
 
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
+#include "fs/mount/written/reader.h"
 
-/* --- choosing the version --- */
-
-struct pending_version *written_own_version(const struct written_file *file, const struct family *family)
+uint64_t written_size(struct descriptor *descriptor)
 {
-    struct pending_version *version, *own = NULL;
-    DL_FOREACH(file->versions, version)
+    return data_size(generation_newest(descriptor->file).data);
+}
+
+/* --- what a change means for the descriptors --- */
+
+/* A silent descriptor's first write may replace a finished rewrite, but nothing that has come since. Its own family
+ * always gets the results of a local disk. */
+static void tell_descriptors(struct written *written, struct written_file *file, const struct family *family)
+{
+    struct descriptor *descriptor;
+    DL_FOREACH(file->descriptors, descriptor)
     {
-        if (pending_is_open(version) && pending_is_owned(version, family))
-            own = version;
+        enum rewrite *rewrite = &descriptor->bookmark->rewrite;
+        if (*rewrite == REWRITE_SILENT || *rewrite == REWRITE_OVERTAKEN)
+            *rewrite = family_has(family, descriptor->opener) ? REWRITE_NONE : REWRITE_SILENT;
     }
-    return own;
+    readers_follow_change(written, file, family);
 }
 
-static struct pending_version *last_open(const struct written_file *file)
+void written_truncated(struct written *written, struct written_file *file, const struct family *family)
 {
-    struct pending_version *version, *last = NULL;
-    DL_FOREACH(file->versions, version)
-    {
-        if (pending_is_open(version))
-            last = version;
-    }
-    return last;
+    tell_descriptors(written, file, family);
 }
 
-/* Returns the version that a change in place joins, or NULL. All changes of a host thus have their real order. */
-static struct pending_version *version_to_join(const struct descriptor *descriptor, const struct family *family)
+static void note_writer(struct written *written, struct descriptor *descriptor, const struct actor *actor)
 {
-    struct pending_version *version = pending_of(descriptor);
-    if (version || WRITTEN_BUG(OWNED_BY_DESCRIPTOR))
-        return version;
-    version = written_own_version(descriptor->file, family);
-    return version ? version : last_open(descriptor->file);
-}
-
-/* Returns the version that a truncation to zero joins, or NULL. Another family's whole version stays apart. Its changes
- * in place came first, and must survive if this writer is killed, so they are committed. */
-static struct pending_version *version_to_empty(struct written *written, const struct descriptor *descriptor,
-                                                const struct family *family)
-{
-    struct pending_version *version = version_to_join(descriptor, family);
-    if (!version || pending_has_writer(version, descriptor) || pending_is_owned(version, family) || version->mapped)
-        return version;
-    if (!pending_is_whole(version) && version->written_ms)
-        pending_seal(written, version);
-    return NULL;
-}
-
-uint64_t written_size(struct descriptor *descriptor, const struct family *family)
-{
-    const struct pending_version *joined = version_to_join(descriptor, family), *version;
-    const struct data *data = descriptor->file->committed.data;
-    generation_rebase(descriptor->file);
-    DL_FOREACH(descriptor->file->versions, version)
-    {
-        if (version->stage.open && (version == joined || pending_is_sealed(version)))
-            data = version->stage.view;
-    }
-    return data_size(data);
-}
-
-/* --- content --- */
-
-static void note_writer(struct descriptor *descriptor, const struct actor *actor)
-{
+    struct bookmark *bookmark = descriptor->bookmark;
     descriptor->writer = actor->family.count ? actor->family.pids[0] : descriptor->writer ? descriptor->writer : -1;
-    scans_end(descriptor->file, descriptor, &actor->family);
+    descriptor->killed = 0;
+    if (bookmark->rewrite != REWRITE_NONE)
+        bookmark->rewrite = REWRITE_WRITES;
+    if (bookmark->user == USED_BY_NOBODY)
+        bookmark->user = USED_BY_HEIRS;
+    tell_descriptors(written, descriptor->file, &actor->family);
 }
+
+/* --- the buffer --- */
 
 /* Records a change of the content, which sets the modification time again. */
-static void note_change(struct written *written, struct pending_version *version, const struct actor *actor)
+static void note_change(struct pending_version *version, const struct actor *actor)
 {
     version->author = actor->author.pid ? actor->author : version->author;
     version->mtime_ns = version->ctime_ns = actor->wall_ns;
     version->attr.mask &= ~(uint32_t)ATTR_MTIME;
     version->clears_set_id |= actor->is_user;
-    version->changed = ++written->counter;
+    version->changes = true;
+}
+
+/* The process that has used the descriptor last stands for the author of a mapped page. */
+static void add_author(struct pending_version *buffer, const struct descriptor *descriptor, const struct actor *actor)
+{
+    const int32_t user = descriptor->writer > 0 ? descriptor->writer : descriptor->opener;
+    const int32_t pid = actor->is_page ? user : family_process(&actor->family);
+    if (pending_has_author(buffer, pid))
+        return;
+    if (pid && buffer->author_count < LIMIT_AUTHORS)
+        buffer->authors[buffer->author_count++] = pid;
+    else
+        buffer->is_spared = true;
 }
 
 /* The interval counts from the first write, and not from the open. */
-static void note_written(struct written *written, struct pending_version *version, const struct actor *actor)
+static void note_written(struct written *written, struct descriptor *descriptor, const struct actor *actor)
 {
-    note_change(written, version, actor);
-    if (version->state != PENDING_WRITTEN) {
-        version->state = PENDING_WRITTEN;
-        version->written_ms = actor->now_ms;
-        timer_set(written, &version->timer, actor->now_ms);
-        pending_mark(version);
+    struct pending_version *buffer = pending_of(descriptor);
+    note_writer(written, descriptor, actor);
+    note_change(buffer, actor);
+    add_author(buffer, descriptor, actor);
+    descriptor->bookmark->dirty = true;
+    if (buffer->state != PENDING_WRITTEN) {
+        pending_enter(written, buffer, PENDING_WRITTEN);
+        pending_mark(buffer);
     }
 }
 
-/* Ends the truncations of the family's other descriptors that a later version has overtaken. If such a truncation took
- * effect after all, it would undo the change that the family makes now. */
-static void end_overtaken(struct written *written, const struct descriptor *descriptor, const struct family *family)
+/* Returns the file's buffer, with the descriptor as a writer and with a current base. */
+static struct pending_version *join_buffer(struct written *written, struct descriptor *descriptor,
+                                           const struct actor *actor)
 {
-    struct pending_version *version, *next;
-    DL_FOREACH_SAFE(descriptor->file->versions, version, next)
-    {
-        if (version->state == PENDING_DORMANT && !version->written_ms && !pending_has_writer(version, descriptor) &&
-            pending_is_owned(version, family))
-            pending_end(written, version, ERR_OK);
-    }
-}
-
-/* Returns the version, or a new one if it is NULL, with the descriptor as a writer and with a current base. */
-static struct pending_version *join_version(struct written *written, struct pending_version *version,
-                                            struct descriptor *descriptor, const struct actor *actor)
-{
+    struct pending_version *buffer = pending_buffer(descriptor->file);
     assert(descriptor->writes && !descriptor->error);
-    end_overtaken(written, descriptor, &actor->family);
-    if (!version)
-        version = pending_new(written, descriptor->file, actor);
-    if (version->state == PENDING_DORMANT)
-        version->session = written->session;
-    pending_join(version, descriptor);
-    generation_rebase(descriptor->file);
-    return version;
+    if (!buffer)
+        buffer = pending_new(written, descriptor->file, actor->author);
+    pending_join(buffer, descriptor);
+    (void)generation_newest(descriptor->file);
+    return buffer;
+}
+
+/* Returns whether the buffer must be committed as it is, before the family's process empties the file. An announcement
+ * may be waiting for it. Other processes' changes in place must survive if the rewriter is killed. */
+static bool precedes_rewrite(const struct pending_version *buffer, const struct family *family)
+{
+    const bool is_foreign = buffer->is_spared || !pending_is_owned(buffer, family);
+    return buffer->waiter_count || (is_foreign && buffer->written_ms && !pending_is_whole(buffer) &&
+                                    buffer->file->committed.state == FILE_NAMED);
+}
+
+static struct pending_version *empty_buffer(struct written *written, struct descriptor *descriptor,
+                                            const struct actor *actor, enum truncation_state state)
+{
+    struct pending_version *buffer = pending_buffer(descriptor->file);
+    if (buffer && precedes_rewrite(buffer, &actor->family))
+        pending_seal(written, buffer);
+    buffer = join_buffer(written, descriptor, actor);
+    if (pending_is_whole(buffer))
+        generation_end(written, buffer->file, generation_newest(buffer->file));
+    buffer->generation = ++written->counter;
+    buffer->emptied_ms = written->now_ms;
+    pending_edit(written, buffer, (struct edit){.kind = EDIT_TRUNCATE});
+    truncation_begin(buffer, state, actor->wall_ns);
+    return buffer;
+}
+
+/* --- content --- */
+
+/* An open whose path is confirmed has made a round trip, so the tree has all earlier commits. A buffer that had data
+ * begins its interval again with the next write. */
+void written_empty(struct written *written, struct descriptor *descriptor, const struct actor *actor, int32_t thread)
+{
+    struct pending_version *buffer =
+        empty_buffer(written, descriptor, actor, descriptor->unconfirmed ? TRUNCATION_UNPLACED : TRUNCATION_PLACED);
+    const bool is_unborn = buffer->file->committed.state == FILE_UNBORN;
+    if (buffer->changes || !descriptor->bookmark->creates || !is_unborn)
+        note_change(buffer, actor);
+    if (buffer->state != PENDING_EMPTY)
+        pending_enter(written, buffer, PENDING_EMPTY);
+    if (is_unborn && !buffer->timer.due_ms)
+        timer_set(written, &buffer->timer);
+    buffer->by_open = true;
+    if (thread) {
+        buffer->emptier = family_process(&actor->family);
+        buffer->thread = thread;
+    }
+    pending_mark(buffer);
+    tell_descriptors(written, buffer->file, &actor->family);
+    descriptor->bookmark->rewrite = REWRITE_SILENT;
+}
+
+/* Two runs of `slow-command >f` would otherwise leave the start of one output and the end of the other. */
+static void empty_if_overtaken(struct written *written, struct descriptor *descriptor, const struct actor *actor)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    if (descriptor->bookmark->rewrite == REWRITE_OVERTAKEN && !(buffer && pending_is_whole(buffer)))
+        written_empty(written, descriptor, actor, 0);
+}
+
+/* A stage with too many ranges would include the bytes between two of them, and so undo other hosts' writes there. */
+static int change_content(struct written *written, struct descriptor *descriptor, const struct actor *actor,
+                          struct edit edit)
+{
+    struct pending_version *buffer = pending_buffer(descriptor->file);
+    if (edit.offset > LIMIT_FILE_BYTES || edit.data.len > LIMIT_FILE_BYTES - edit.offset)
+        return ERR_TOO_BIG;
+    if (buffer && buffer->stage.count == STAGE_RANGES && !pending_is_whole(buffer) &&
+        buffer->file->committed.state == FILE_NAMED)
+        pending_seal(written, buffer);
+    empty_if_overtaken(written, descriptor, actor);
+    buffer = join_buffer(written, descriptor, actor);
+    pending_end_truncation(buffer);
+    pending_edit(written, buffer, edit);
+    note_written(written, descriptor, actor);
+    return ERR_OK;
 }
 
 int written_write(struct written *written, struct descriptor *descriptor, const struct actor *actor, uint64_t offset,
                   struct bytes bytes)
 {
-    if (offset > LIMIT_FILE_BYTES || bytes.len > LIMIT_FILE_BYTES - offset)
-        return ERR_TOO_BIG;
-    if (!bytes.len)
-        return ERR_OK;
-    struct pending_version *version =
-        join_version(written, version_to_join(descriptor, &actor->family), descriptor, actor);
-    written->bytes -= version->stage.bytes;
-    const int code = stage_write(&version->stage, version->base, offset, bytes.at, bytes.len);
-    assert(code == ERR_OK);
-    written->bytes += version->stage.bytes;
-    note_writer(descriptor, actor);
-    descriptor->bookmark->dirty = true;
-    note_written(written, version, actor);
-    return ERR_OK;
-}
-
-static struct pending_version *cut_version(struct written *written, struct descriptor *descriptor,
-                                           const struct actor *actor, uint64_t size)
-{
-    struct pending_version *version =
-        size ? version_to_join(descriptor, &actor->family) : version_to_empty(written, descriptor, &actor->family);
-    version = join_version(written, version, descriptor, actor);
-    if (!size) {
-        if (pending_is_whole(version))
-            generation_end(written, version->file, version->generation, version->stage.view, version->mtime_ns);
-        version->generation = ++written->counter;
-        version->family = actor->family;
-    }
-    written->bytes -= version->stage.bytes;
-    const int code = stage_truncate(&version->stage, version->base, size);
-    assert(code == ERR_OK);
-    written->bytes += version->stage.bytes;
-    return version;
+    return bytes.len ? change_content(written, descriptor, actor, (struct edit){EDIT_PUT, offset, bytes}) : ERR_OK;
 }
 
 int written_resize(struct written *written, struct descriptor *descriptor, const struct actor *actor, uint64_t size)
 {
-    if (size > LIMIT_FILE_BYTES)
-        return ERR_TOO_BIG;
-    note_writer(descriptor, actor);
-    descriptor->bookmark->dirty = true;
-    note_written(written, cut_version(written, descriptor, actor, size), actor);
+    if (size)
+        return change_content(written, descriptor, actor, (struct edit){.kind = EDIT_TRUNCATE, .offset = size});
+    (void)empty_buffer(written, descriptor, actor, TRUNCATION_UNPLACED);
+    note_written(written, descriptor, actor);
     return ERR_OK;
 }
 
-/* A version that had data begins its interval again with the next write. */
-void written_empty(struct written *written, struct descriptor *descriptor, const struct actor *actor)
+int written_grow(struct written *written, struct descriptor *descriptor, const struct actor *actor, uint64_t size)
 {
-    scans_end(descriptor->file, descriptor, &actor->family);
-    struct pending_version *version = cut_version(written, descriptor, actor, 0);
-    const bool unborn = version->file->committed.state == FILE_UNBORN;
-    if (version->changed || !descriptor->bookmark->creates)
-        note_change(written, version, actor);
-    version->state = PENDING_EMPTY;
-    version->written_ms = 0;
-    if (!unborn)
-        timer_cancel(written, &version->timer);
-    else if (!version->timer.due_ms)
-        timer_set(written, &version->timer, actor->now_ms);
-    pending_mark(version);
+    const struct edit edit = {.kind = WRITTEN_BUG(GROWTH_TRUNCATES) ? EDIT_TRUNCATE : EDIT_GROW, .offset = size};
+    return size > written_size(descriptor) ? change_content(written, descriptor, actor, edit) : ERR_OK;
 }
 
 /* The appender does not become a writer of the version. If the commit fails, the append fails, and the appender has
@@ -196,23 +201,17 @@ void written_append(struct written *written, struct descriptor *descriptor, cons
     assert(descriptor->writes && !descriptor->error && waiter->append.len);
     if (WRITTEN_BUG(APPEND_ANNOUNCES))
         written_announce(written, &(struct announcement){.doomed = descriptor->file, .unheard = true}, actor, NULL);
-    struct pending_version *version = pending_of(descriptor);
-    if (version && version->state == PENDING_DORMANT && !version->written_ms)
-        pending_end(written, version, ERR_OK);
-    else if (version && version->state == PENDING_DORMANT)
-        note_written(written, version, actor);
-    end_overtaken(written, descriptor, &actor->family);
-    version = version_to_join(descriptor, &actor->family);
+    empty_if_overtaken(written, descriptor, actor);
+    struct pending_version *version = pending_buffer(descriptor->file);
     if (!version)
-        version = pending_new(written, descriptor->file, actor);
-    note_writer(descriptor, actor);
-    note_change(written, version, actor);
+        version = pending_new(written, descriptor->file, actor->author);
+    note_writer(written, descriptor, actor);
+    note_change(version, actor);
     pending_mark(version);
     version->subject = descriptor;
     version->sponsor = waiter;
     descriptor->bookmark->keeps_writes = true;
-    pending_seal(written, version);
-    pending_await(version, waiter);
+    pending_commit(written, version, waiter);
 }
 
 void written_refused(struct written *written, struct descriptor *descriptor, int code)
@@ -236,10 +235,13 @@ static void merge_attr(struct op_set_attr *attr, const struct op_set_attr *set, 
     attr->mtime_ns = mask & ATTR_MTIME ? set->mtime_ns : attr->mtime_ns;
 }
 
-void written_set_attr(struct pending_version *version, const struct actor *actor, const struct op_set_attr *set)
+bool written_set_attr(struct written_file *file, const struct actor *actor, const struct op_set_attr *set, bool by_path)
 {
     const struct op_set_attr now = {.atime_ns = actor->wall_ns, .mtime_ns = actor->wall_ns};
-    assert(pending_is_open(version));
+    struct pending_version *version = pending_buffer(file);
+    if (!version || !pending_is_owned(version, &actor->family) ||
+        (by_path && !pending_is_whole(version) && file->committed.state != FILE_UNBORN))
+        return false;
     merge_attr(&version->attr, set, set->mask & ~(uint32_t)(ATTR_ATIME_NOW | ATTR_MTIME_NOW));
     merge_attr(&version->attr, &now,
                (set->mask & ATTR_ATIME_NOW ? ATTR_ATIME : 0u) | (set->mask & ATTR_MTIME_NOW ? ATTR_MTIME : 0u));
@@ -247,6 +249,7 @@ void written_set_attr(struct pending_version *version, const struct actor *actor
         version->clears_set_id = false;
     version->ctime_ns = actor->wall_ns;
     pending_mark(version);
+    return true;
 }
 
 void written_attr_sent(struct written_file *file, const struct actor *actor, const struct op_set_attr *set)
@@ -262,32 +265,7 @@ void written_attr_sent(struct written_file *file, const struct actor *actor, con
     }
 }
 
-/* --- writers that end --- */
-
-/* A process that has inherited the descriptor may go on writing, and then needs the beginning of the version. A
- * DORMANT version also keeps the descriptor from publishing a new file whose creator's RELEASE comes first. */
-bool written_killed(struct written *written, struct descriptor *descriptor)
-{
-    struct pending_version *version = pending_of(descriptor);
-    if (!version && descriptor->file->committed.state == FILE_UNBORN && !descriptor->error &&
-        !descriptor->bookmark->keeps_writes) {
-        version = pending_new(written, descriptor->file, &(struct actor){0});
-        pending_join(version, descriptor);
-    }
-    if (version && pending_dies_with(version, descriptor->opener))
-        pending_suspend(written, version);
-    return version ? version->state == PENDING_DORMANT : !descriptor->bookmark->keeps_writes;
-}
-
-void written_is_log(struct written *written, struct descriptor *descriptor, uint64_t now_ms)
-{
-    struct pending_version *version = pending_of(descriptor);
-    descriptor->bookmark->keeps_writes = true;
-    if (!version || version->state != PENDING_DORMANT)
-        return;
-    version->state = version->written_ms ? PENDING_WRITTEN : PENDING_EMPTY;
-    timer_set(written, &version->timer, now_ms);
-}
+/* --- losses --- */
 
 int written_report(struct written *written, struct descriptor *descriptor)
 {

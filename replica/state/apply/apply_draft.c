@@ -176,6 +176,10 @@ static int check_sizes(const struct state *state, uint64_t before, const struct 
             size += edit->data.len;
         else if (edit->kind == EDIT_PUT)
             size = edit->data.len > 0 ? number_max(size, edit->offset + edit->data.len) : size;
+        else if (edit->kind == EDIT_GROW)
+            size = number_max(size, edit->offset);
+        else if (edit->kind == EDIT_REMOVE_HEAD)
+            size -= number_min(size, edit->offset);
         else
             size = edit->kind == EDIT_TRUNCATE ? edit->offset : 0;
         largest = number_max(largest, size);

@@ -48,7 +48,8 @@ static void give_birth(struct apply *apply, struct node *node)
 static bool discards_data(const struct op_write *op)
 {
     for (const struct edit *edit = op->edits; edit < op->edits + op->count; edit++)
-        if (edit->kind == EDIT_DROP || (edit->kind == EDIT_TRUNCATE && edit->offset == 0))
+        if (edit->kind == EDIT_DROP || edit->kind == EDIT_REMOVE_HEAD ||
+            (edit->kind == EDIT_TRUNCATE && edit->offset == 0))
             return true;
     return op->base.id != 0;
 }
@@ -59,7 +60,8 @@ static void set_data(struct apply *apply, struct node *node, struct data *data, 
     int64_t growth = (int64_t)data_size(data) - (int64_t)data_size(node->attr.data);
     apply_changed(apply, node);
     times_set_written(apply_date(apply), node, op);
-    if (apply->state->version >= STATE_VERSION_REWRITES && data_size(node->attr.data) > 0 && discards_data(op))
+    const uint32_t counts_from = data_size(node->attr.data) > 0 ? STATE_VERSION_REWRITES : STATE_VERSION_EMPTY_REWRITES;
+    if (apply->state->version >= counts_from && discards_data(op))
         node->attr.rewrites = (node->attr.rewrites + 1u) & LIMIT_REWRITES;
     node_set_data(node, data);
     node->attr.flags =
@@ -99,9 +101,20 @@ static int replace_data(struct apply *apply, struct node *node, struct data *dat
     return ERR_OK;
 }
 
+static bool has_base(const struct node *node, const struct op_write *op)
+{
+    uint8_t mark[HEAD_MARK_BYTES];
+    if (op->base.id != 0 && (op->base.id != node->id || op->base.mzxid != node->attr.mzxid))
+        return false;
+    if (op->count == 0 || op->edits->kind != EDIT_REMOVE_HEAD)
+        return true;
+    return data_head_mark(node->attr.data, op->edits->offset, node->attr.rewrites, mark) &&
+           memcmp(mark, op->edits->data.at, sizeof mark) == 0;
+}
+
 static int write_data(struct apply *apply, struct node *node, const struct op_write *op)
 {
-    if (op->base.id != 0 && (op->base.id != node->id || op->base.mzxid != node->attr.mzxid))
+    if (!has_base(node, op))
         return ERR_BASE_CHANGED;
     if (op->count == 0 && node_is_unborn(node)) {
         give_birth(apply, node);
@@ -132,6 +145,10 @@ int apply_write(struct apply *apply, const struct op_write *op)
         return code;
     if (node->attr.kind == KIND_SYMLINK)
         return ERR_INVALID;
+    /* The result of this edit would tell whether a guess of the content is right. */
+    if (op->count > 0 && op->edits->kind == EDIT_REMOVE_HEAD &&
+        find_version(apply, op->at, op->version, ACL_READ, &node) != ERR_OK)
+        return ERR_BASE_CHANGED;
     const bool reports = apply->changes != NULL && node->attr.kind == KIND_FILE;
     if (reports && op->end == WRITE_REOPENS && !node_is_unborn(node))
         changes_add(apply->changes, CHANGE_CLOSE_WRITE, node);

@@ -109,9 +109,11 @@ static int write_check(const struct op_write *op, uint64_t max_data)
         return ERR_TOO_BIG;
     for (size_t i = 0; i < op->count; i++) {
         const struct edit *edit = &op->edits[i];
-        if (edit->kind < EDIT_PUT || edit->kind > EDIT_DROP || (edit->kind == EDIT_DROP && i + 1 < op->count))
+        if (edit->kind < EDIT_PUT || edit->kind > EDIT_REMOVE_HEAD || (edit->kind == EDIT_DROP && i + 1 < op->count))
             return ERR_INVALID;
-        uint64_t start = edit->kind == EDIT_APPEND ? 0 : edit->offset;
+        if (edit->kind == EDIT_REMOVE_HEAD && (i > 0 || edit->data.len != HEAD_MARK_BYTES))
+            return ERR_INVALID;
+        uint64_t start = edit->kind == EDIT_APPEND || edit->kind == EDIT_REMOVE_HEAD ? 0 : edit->offset;
         if (start > max_data || edit->data.len > max_data - start)
             return ERR_TOO_BIG;
     }

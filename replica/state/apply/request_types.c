@@ -65,6 +65,9 @@ static uint32_t of_rename(const struct request *request)
 static uint32_t of_write(const struct request *request)
 {
     const struct op_write *op = &request->write;
+    for (size_t i = 0; i < op->count; i++)
+        if (op->edits[i].kind == EDIT_GROW || op->edits[i].kind == EDIT_REMOVE_HEAD)
+            return STATE_VERSION_SPARING_EDITS;
     if (op->end == WRITE_REOPENS)
         return STATE_VERSION_REOPENS;
     if (op->base.id != 0 || op->base.mzxid != 0)

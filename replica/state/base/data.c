@@ -7,6 +7,7 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/memory.h"
 #include "replica/state/base/hash.h"
 
@@ -336,6 +337,16 @@ static int truncate_to(struct editor *editor, uint64_t size)
     return ERR_OK;
 }
 
+/* It is the first edit, so `from` has all the bytes. */
+static int remove_head(struct editor *editor, uint64_t size)
+{
+    uint8_t block[BLOCK];
+    int code = truncate_to(editor, 0);
+    for (uint64_t at = size; at < data_size(editor->from) && code == ERR_OK; at += BLOCK)
+        code = put(editor, at - size, (struct bytes){block, data_read(editor->from, at, block, BLOCK)});
+    return code;
+}
+
 static int edit_one(struct editor *editor, const struct edit *edit)
 {
     switch (edit->kind) {
@@ -347,6 +358,10 @@ static int edit_one(struct editor *editor, const struct edit *edit)
         return put(editor, editor->size, edit->data);
     case EDIT_DROP:
         return truncate_to(editor, 0);
+    case EDIT_GROW:
+        return edit->offset > editor->size ? truncate_to(editor, edit->offset) : ERR_OK;
+    case EDIT_REMOVE_HEAD:
+        return remove_head(editor, edit->offset);
     default:
         return ERR_INVALID;
     }
@@ -457,6 +472,18 @@ static int edit_within(uint64_t limit, const struct data *from, const struct edi
 int data_edit(const struct data *from, const struct edit *edits, size_t count, struct data **to)
 {
     return edit_within(LIMIT_FILE_BYTES, from, edits, count, to);
+}
+
+bool data_head_mark(const struct data *data, uint64_t size, uint32_t rewrites, uint8_t mark[HEAD_MARK_BYTES])
+{
+    struct data *head;
+    if (size > data_size(data) ||
+        data_edit(data, &(struct edit){.kind = EDIT_TRUNCATE, .offset = size}, 1, &head) != ERR_OK)
+        return false;
+    le_put(mark, data_hash(head), sizeof(uint64_t));
+    le_put(mark + sizeof(uint64_t), rewrites, sizeof rewrites);
+    data_unref(head);
+    return true;
 }
 
 struct data *data_append(const struct data *from, struct bytes bytes)

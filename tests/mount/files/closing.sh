@@ -125,16 +125,16 @@ f=$a/both-new
 rivals "$f" 'os.O_WRONLY | os.O_TRUNC | os.O_CREAT' 'os.write(fd, b"short")'
 check "of a new file, too" test "$(<"$f")" == short
 rivals "$a/both-first" 'os.O_WRONLY | os.O_CREAT | os.O_EXCL' 'os.write(fd, b"short")'
-check "also of who made it" test "$(<"$a/both-first")" == short
+check "a creator without O_TRUNC cuts nothing" test "$(<"$a/both-first")" == 'shortger version'
 python3 -c 'import os, sys
 fd = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_EXCL)
 with open(sys.argv[2], "w") as other:
     other.write("a longer version")
 os.write(fd, b"short\n")
 os.close(fd)' "$a/both-hosts" "$b/both-hosts"
-check "also where the other is on another host" test "$(<"$a/both-hosts")" == short
+check "also where the other is on another host" test "$(<"$a/both-hosts")" == $'short\ner version'
 rivals "$a/both-first" 'os.O_WRONLY | os.O_TRUNC' 'os.ftruncate(fd, 10); os.pwrite(fd, b"x", 2)'
-check "and of who cuts it first" test "$(tr '\0' . <"$a/both-first")" == ..x.......
+check "one that sets a size first: its own, whole" test "$(tr '\0' . <"$a/both-first")" == ..x.......
 rivals "$f" 'os.O_WRONLY | os.O_TRUNC' pass
 check "one that writes nothing was before" test "$(<"$f")" == 'a longer version'
 { (exec >&2 && echo 'a longer version' >"$f") && echo short; } >"$f"

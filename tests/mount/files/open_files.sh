@@ -1,5 +1,5 @@
 #!/bin/bash
-# Directed cases for rules 1 to 9 of WRITING in pactfs-semantics(7). The cases are in fsx/cases_*.py. With LOCAL=1 or
+# Directed cases for the rules of WRITING in pactfs-semantics(7). The cases are in fsx/cases_*.py. With LOCAL=1 or
 # PACT_SOAK, those that hold on a local disk run on tmpfs too, which checks the cases themselves.
 #
 # CASES=REGEX runs only the cases whose titles match, as in CASES='rule 6.*sendfile'.

@@ -11,7 +11,7 @@
 struct task *task_new(struct host *host, int32_t pid, void (*done)(void *arg, int code), void *arg)
 {
     struct task *task = mem_new(sizeof *task);
-    *task = (struct task){.host = host, .family = {1, {pid}}, .done = done, .arg = arg};
+    *task = (struct task){.host = host, .family = {.count = 1, .pids = {pid}}, .done = done, .arg = arg};
     DL_APPEND(host->tasks, task);
     return task;
 }
@@ -25,7 +25,8 @@ void task_free(struct task *task)
 void task_fork(struct task *task, int32_t pid)
 {
     const int32_t parent = task->family.pids[task->family.count - 1];
-    task->family = pid ? (struct family){2, {pid, parent}} : (struct family){1, {parent}};
+    task->family =
+        pid ? (struct family){.count = 2, .pids = {pid, parent}} : (struct family){.count = 1, .pids = {parent}};
 }
 
 unsigned task_flags(const struct task *task, unsigned fd)
@@ -35,18 +36,43 @@ unsigned task_flags(const struct task *task, unsigned fd)
 
 bool task_has_lost(const struct task *task, unsigned fd)
 {
-    return task->handles[fd].descriptor.error;
+    return written_descriptor_facts(task->handles[fd].descriptor).error;
 }
 
 static struct written *machine(const struct task *task)
 {
-    return &task->host->written;
+    return host_machine(task->host);
 }
 
 static int ran(struct task *task, int code)
 {
+    task->visit.began_ms = 0;
     host_run(task->host);
     return code;
+}
+
+uint64_t task_waited_ms(const struct task *task)
+{
+    return task->visit.began_ms ? clock_ms() - task->visit.began_ms : 0;
+}
+
+static struct visit *visit_of(struct task *task, enum visit_kind kind)
+{
+    task->visit = (struct visit){.kind = kind,
+                                 .may_wait = true,
+                                 .thread = task->family.pids[0],
+                                 .family = task->family,
+                                 .began_ms = task->visit.began_ms};
+    return &task->visit;
+}
+
+static int queue_visit(struct task *task, uint64_t id)
+{
+    task->visited = host_open_file(task->host, id);
+    task->then = task_finish;
+    written_queue(machine(task), task->visited->written, &task->visit);
+    host_run(task->host);
+    return CALL_WAITS;
 }
 
 /* --- names --- */
@@ -69,7 +95,8 @@ static struct node_stat look_up(const struct task *task, const char *name)
 
 static struct written_file *open_file_named(const struct task *task, const char *name)
 {
-    return (struct written_file *)host_find_file(task->host, look_up(task, name).id);
+    const struct host_file *file = host_find_file(task->host, look_up(task, name).id);
+    return file ? file->written : NULL;
 }
 
 static void submit_awaited(struct task *task, int code)
@@ -115,8 +142,8 @@ int call_remove(struct task *task, const char *name, uint64_t id)
 
 int call_rename(struct task *task, const char *from, const char *to)
 {
-    const struct announcement announcement = {.named = {open_file_named(task, from)},
-                                              .doomed = open_file_named(task, to)};
+    const struct announcement announcement = {
+        .named = {open_file_named(task, from)}, .doomed = open_file_named(task, to), .renames = true};
     const struct op_rename rename = {.from = in_root(from), .to = in_root(to)};
     return announce(task, announcement, (struct request){.kind = OP_RENAME, .rename = rename}, task_finish);
 }
@@ -130,7 +157,21 @@ int call_provide(struct task *task, const char *name, uint32_t mode, struct byte
     return task_submit(task, &(struct request){.kind = OP_CREATE, .create = create}, task_finish);
 }
 
+int call_edit_elsewhere(struct task *task, const char *name, struct edit edit)
+{
+    const struct op_write write = {.at = in_root(name), .version = NO_VERSION_CHECK, .edits = &edit, .count = 1};
+    return task_submit(task, &(struct request){.kind = OP_WRITE, .write = write}, task_finish);
+}
+
 /* --- locks --- */
+
+int call_announce(struct task *task)
+{
+    const struct actor actor = task_actor(task);
+    task->waiter = (struct waiter){0};
+    written_announce(machine(task), &(struct announcement){.releases = true}, &actor, &task->waiter);
+    return task_await(task, task_finish);
+}
 
 int call_lock(struct task *task, const char *name)
 {
@@ -162,21 +203,17 @@ int call_stat(struct task *task, const char *name, struct node_stat *stat)
     struct written_file *file = open_file_named(task, name);
     *stat = look_up(task, name);
     if (file)
-        written_stat(file, &task->family, stat);
+        written_stat(file, stat);
     return ran(task, stat->id ? ERR_OK : ERR_NO_NODE);
 }
 
-/* A call by path is buffered only in a whole version. */
 int call_chmod(struct task *task, const char *name, uint32_t mode)
 {
     const struct actor actor = task_actor(task);
     const struct op_set_attr set = {.at = in_root(name), .aversion = NO_VERSION_CHECK, .mask = ATTR_MODE, .mode = mode};
     struct written_file *file = open_file_named(task, name);
-    struct pending_version *version = file ? written_own_version(file, &task->family) : NULL;
-    if (version && pending_is_whole(version)) {
-        written_set_attr(version, &actor, &set);
+    if (file && written_set_attr(file, &actor, &set, true))
         return ran(task, ERR_OK);
-    }
     task->request = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
     task->sent = task_finish;
     task->waiter = (struct waiter){0};
@@ -189,7 +226,7 @@ int call_chmod(struct task *task, const char *name, uint32_t mode)
 
 static int may_write(struct task *task, struct handle *handle)
 {
-    const int code = written_report(machine(task), &handle->descriptor);
+    const int code = written_report(machine(task), handle->descriptor);
     if (code != ERR_OK || handle->orphaned)
         return code != ERR_OK ? code : ERR_SESSION_EXPIRED;
     return client_writable(task->host->mount->client);
@@ -200,24 +237,33 @@ static void open_handle(struct task *task, struct handle *handle, uint64_t id, u
     const struct actor actor = task_actor(task);
     struct host_file *file = host_open_file(task->host, id);
     assert(!handle->flags);
-    *handle = (struct handle){.id = id, .flags = flags};
-    handle->descriptor = (struct descriptor){.opener = task->family.pids[0],
-                                             .reads = flags & OPEN_READ,
-                                             .writes = flags & OPEN_WRITE,
-                                             .unconfirmed = !creates && flags & (OPEN_TRUNCATE | OPEN_APPEND),
-                                             .bookmark = &handle->bookmark};
-    if (flags == OPEN_READ)
-        (void)written_hurry(machine(task), &file->written, &task->family, actor.now_ms, actor.now_ms);
-    written_open(machine(task), &file->written, &handle->descriptor, &actor, creates);
-    written_check(machine(task));
+    *handle = (struct handle){.file = file, .id = id, .flags = flags};
+    handle->mode = (struct open_mode){.opener = task->family.pids[0],
+                                      .reads = flags & OPEN_READ,
+                                      .writes = flags & OPEN_WRITE,
+                                      .unconfirmed = !creates && flags & (OPEN_TRUNCATE | OPEN_APPEND),
+                                      .creates = creates};
+    handle->descriptor =
+        written_open(machine(task), file->written, handle, &handle->bookmark, &handle->mode, actor.author);
     if (flags & OPEN_TRUNCATE)
-        written_empty(machine(task), &handle->descriptor, &actor);
+        written_empty(machine(task), handle->descriptor, &actor, task->family.pids[0]);
+}
+
+static bool open_waits(struct task *task, struct written_file *file, unsigned flags)
+{
+    if (flags & OPEN_TRUNCATE)
+        return written_must_wait(machine(task), file, visit_of(task, VISIT_EMPTIES));
+    return flags & OPEN_READ && (written_must_wait(machine(task), file, visit_of(task, VISIT_OPENS)) ||
+                                 written_must_wait(machine(task), file, visit_of(task, VISIT_LOOKS)));
 }
 
 int call_open(struct task *task, unsigned fd, const char *name, unsigned flags)
 {
     const uint64_t id = look_up(task, name).id;
     const int code = !id ? ERR_NO_NODE : flags & OPEN_WRITE ? client_writable(task->host->mount->client) : ERR_OK;
+    struct written_file *file = open_file_named(task, name);
+    if (code == ERR_OK && file && open_waits(task, file, flags))
+        return queue_visit(task, id);
     if (code == ERR_OK)
         open_handle(task, &task->handles[fd], id, flags, false);
     return ran(task, code);
@@ -243,18 +289,26 @@ int call_create(struct task *task, unsigned fd, const char *name, unsigned flags
 
 /* --- reading and writing --- */
 
-static struct descriptor *follow_child(struct task *task, unsigned fd)
+size_t task_peek(struct task *task, const char *name, void *to, size_t len)
 {
-    struct descriptor *descriptor = &task->handles[fd].descriptor;
-    if (descriptor->bookmark->replaced_by && !family_has(&task->family, descriptor->bookmark->replaced_by))
-        written_move_on(machine(task), descriptor, &task->family);
-    return descriptor;
+    struct handle handle = {0};
+    struct data *data = NULL;
+    open_handle(task, &handle, look_up(task, name).id, OPEN_READ | OPEN_WRITE, false);
+    (void)written_read(machine(task), handle.descriptor, &(struct visit){0}, 0, len, &data);
+    host_close_handle(task->host, &handle);
+    const size_t size = data_size(data);
+    data_read(data, 0, to, len);
+    data_unref(data);
+    return size;
 }
 
 int call_read(struct task *task, unsigned fd, uint64_t offset, void *to, size_t *len)
 {
     struct data *data = NULL;
-    const int code = written_read(machine(task), follow_child(task, fd), &task->family, offset, *len, &data);
+    const int code =
+        written_read(machine(task), task->handles[fd].descriptor, visit_of(task, VISIT_LOOKS), offset, *len, &data);
+    if (code == ERR_BUSY)
+        return queue_visit(task, task->handles[fd].id);
     *len = data_read(data, offset, to, *len);
     data_unref(data);
     return ran(task, code);
@@ -262,14 +316,13 @@ int call_read(struct task *task, unsigned fd, uint64_t offset, void *to, size_t 
 
 void call_fstat(struct task *task, unsigned fd, uint64_t position, struct node_stat *stat)
 {
-    struct descriptor *descriptor = follow_child(task, fd);
+    const struct handle *handle = &task->handles[fd];
     const struct node *node = state_node(mount_tree(task->host->mount), task->handles[fd].id);
     *stat = (struct node_stat){0};
     if (node)
         node_stat(node, stat);
-    written_stat(descriptor->file, &task->family, stat);
-    if (written_is_older(descriptor, &task->family))
-        written_fstat(descriptor, position, stat);
+    written_stat(handle->file->written, stat);
+    (void)written_fstat(machine(task), handle->descriptor, &(struct visit){.family = task->family}, position, stat);
     host_run(task->host);
 }
 
@@ -280,13 +333,13 @@ int call_write(struct task *task, unsigned fd, uint64_t offset, struct bytes byt
     int code = may_write(task, handle);
     if (code == ERR_OK && handle->flags & OPEN_APPEND) {
         task->waiter = (struct waiter){.append = bytes};
-        written_append(machine(task), &handle->descriptor, &actor, &task->waiter);
+        written_append(machine(task), handle->descriptor, &actor, &task->waiter);
         return task_await(task, task_finish);
     }
     if (code == ERR_OK)
-        code = written_write(machine(task), &handle->descriptor, &actor, offset, bytes);
+        code = written_write(machine(task), handle->descriptor, &actor, offset, bytes);
     if (code != ERR_OK)
-        written_refused(machine(task), &handle->descriptor, code);
+        written_refused(machine(task), handle->descriptor, code);
     return ran(task, code);
 }
 
@@ -295,12 +348,19 @@ int call_ftruncate(struct task *task, unsigned fd, uint64_t size)
     const struct actor actor = task_actor(task);
     struct handle *handle = &task->handles[fd];
     const int code = may_write(task, handle);
-    return ran(task, code != ERR_OK ? code : written_resize(machine(task), &handle->descriptor, &actor, size));
+    return ran(task, code != ERR_OK ? code : written_resize(machine(task), handle->descriptor, &actor, size));
+}
+
+int call_fallocate(struct task *task, unsigned fd, uint64_t size)
+{
+    const struct actor actor = task_actor(task);
+    const int code = may_write(task, &task->handles[fd]);
+    return ran(task, code != ERR_OK ? code : written_grow(machine(task), task->handles[fd].descriptor, &actor, size));
 }
 
 int call_fsync(struct task *task, unsigned fd)
 {
-    struct descriptor *descriptor = &task->handles[fd].descriptor;
+    struct descriptor *descriptor = task->handles[fd].descriptor;
     task->waiter = (struct waiter){.final = true, .code = written_report(machine(task), descriptor)};
     written_sync(machine(task), descriptor, &task->family, &task->waiter);
     return task_await(task, task_finish);
@@ -311,7 +371,7 @@ int call_fsync(struct task *task, unsigned fd)
 static void finish_close(struct task *task, int code)
 {
     (void)code;
-    written_removal_ended(task->handle->descriptor.file);
+    written_removal_ended(task->handle->file->written);
     host_close_handle(task->host, task->handle);
     task->handle->flags = 0;
     task_finish(task, ran(task, task->code));
@@ -321,7 +381,7 @@ static void finish_release(struct task *task, int code)
 {
     const struct actor actor = task_actor(task);
     const struct op_delete delete = {.at.id = task->handle->id, .type = DELETE_OWNED, .version = NO_VERSION_CHECK};
-    const bool deletes = written_release(machine(task), &task->handle->descriptor, &actor);
+    const bool deletes = written_released(machine(task), task->handle->descriptor, actor.author);
     host_run(task->host);
     if (deletes)
         task_submit(task, &(struct request){.kind = OP_DELETE, .delete = delete}, finish_close);
@@ -331,19 +391,22 @@ static void finish_release(struct task *task, int code)
 
 static void finish_flush(struct task *task, int code)
 {
+    enum pages_fate pages;
     (void)code;
-    task->code = written_report(machine(task), &task->handle->descriptor);
-    task->waiter = (struct waiter){.final = true, .closes = true};
-    written_sync(machine(task), &task->handle->descriptor, NULL, &task->waiter);
+    task->code = written_flushed(machine(task), task->handle->descriptor, &pages);
+    (void)written_release(machine(task), task->handle->descriptor, false, &task->waiter);
     task_await(task, finish_release);
 }
 
+/* The opener closes its only duplicate. Now and then /proc does not show that. */
 int call_close(struct task *task, unsigned fd, bool killed)
 {
-    struct descriptor *descriptor = &task->handles[fd].descriptor;
     task->handle = &task->handles[fd];
-    task->waiter = (struct waiter){.final = true, .closes = true};
-    if (descriptor->writes && !(killed && written_killed(machine(task), descriptor)))
-        written_sync(machine(task), descriptor, NULL, &task->waiter);
+    struct flush flush = {.family = {.count = 1, .pids = {task->handle->mode.opener}}};
+    for (enum question asked;
+         (asked = written_flush(machine(task), task->handle->descriptor, &flush, &task->waiter));) {
+        const bool is_hidden = asked != ASK_KILLED && asked != ASK_SHARED && chance(task->host->mount->cluster, 100);
+        flush.answers[asked] = is_hidden ? ANSWER_UNKNOWN : answer_if(asked == ASK_KILLED && killed);
+    }
     return task_await(task, finish_flush);
 }

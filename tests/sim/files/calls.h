@@ -1,13 +1,14 @@
 /* calls.h - the system calls of a simulated process. All files are in the root.
  *
  * A call returns ERR_OK, an error, or CALL_WAITS. After CALL_WAITS, the task's `done` gets the result, possibly before
- * the call returns. A task makes one call at a time, and only while its host serves. */
+ * the call returns. A task makes one call at a time, and only while its host serves. If the call has waited for
+ * a rewrite, `done` gets CALL_AGAIN, and the task makes the same call again. */
 #ifndef PACT_SIM_CALLS_H
 #define PACT_SIM_CALLS_H
 
 #include "tests/sim/cluster.h"
 
-enum { CALL_WAITS = -1, TASK_FDS = 4, FIRST_PID = 1000 };
+enum { CALL_WAITS = -1, CALL_AGAIN = -2, TASK_FDS = 4, FIRST_PID = 1000 };
 enum open_flag { OPEN_READ = 1, OPEN_WRITE = 2, OPEN_TRUNCATE = 4, OPEN_APPEND = 8 };
 
 /* A process, and the one child that it may be waiting for. */
@@ -26,6 +27,9 @@ void task_free(struct task *task);              /* Its descriptors are closed. *
 void task_fork(struct task *task, int32_t pid); /* The child makes the calls from now on. With 0, the child exits. */
 unsigned task_flags(const struct task *task, unsigned fd); /* Returns 0 if the descriptor is not open. */
 bool task_has_lost(const struct task *task, unsigned fd);  /* Returns whether a close would fail. */
+uint64_t task_waited_ms(const struct task *task);          /* How long its call has waited for rewrites so far. */
+/* Copies what a writable descriptor of the file would read, and returns the file's size. */
+size_t task_peek(struct task *task, const char *name, void *to, size_t len);
 
 /* --- descriptors --- */
 
@@ -35,6 +39,7 @@ int call_read(struct task *task, unsigned fd, uint64_t offset, void *to, size_t 
 /* The caller keeps the bytes until the result. With OPEN_APPEND, the offset is ignored. */
 int call_write(struct task *task, unsigned fd, uint64_t offset, struct bytes bytes);
 int call_ftruncate(struct task *task, unsigned fd, uint64_t size);
+int call_fallocate(struct task *task, unsigned fd, uint64_t size);
 void call_fstat(struct task *task, unsigned fd, uint64_t position, struct node_stat *stat);
 int call_fsync(struct task *task, unsigned fd);
 /* The descriptor stays open only if the worker is killed during the call. */
@@ -51,6 +56,9 @@ int call_lock(struct task *task, const char *name); /* It does not wait for a ho
 int call_unlock(struct task *task, const char *name);
 /* Creates a file with its content in one request, unless the file exists. */
 int call_provide(struct task *task, const char *name, uint32_t mode, struct bytes content);
+/* Commits an edit past the host's open files, as another host would. The caller keeps the bytes until the result. */
+int call_edit_elsewhere(struct task *task, const char *name, struct edit edit);
+int call_announce(struct task *task); /* Commits what an unlock would commit. */
 /* Succeeds only after all earlier requests of the host have ended. */
 int call_barrier(struct task *task);
 

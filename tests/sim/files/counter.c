@@ -63,7 +63,7 @@ static int read_value(struct job *job)
  * has lost its lock. */
 static int write_value(struct job *job)
 {
-    const uint64_t content[2] = {0, ++job->counter.value};
+    const uint64_t content[2] = {0, job->counter.value + 1};
     if (host_own_session(job->mount->host) != job->counter.session)
         return ERR_SESSION_EXPIRED;
     if (chance(job->cluster, 500))
@@ -90,7 +90,7 @@ static int confirm_value(struct job *job)
 {
     enum { LOOP_STEPS = 6 };
     uint64_t *confirmed = &job->cluster->files->confirmed[job->counter.which];
-    *confirmed = number_max(*confirmed, job->counter.value);
+    *confirmed = number_max(*confirmed, job->counter.value + 1);
     job->counter.session = job->counter.lock_id = 0;
     job->cluster->outcome->counts.counted++;
     job->pause_us = spread(job->cluster, 100 * MS);

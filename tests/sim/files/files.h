@@ -3,18 +3,19 @@
  *   host.c      a mount's worker: it gives the machine its inputs and submits its commits, as fs/mount/files does
  *   calls.c     system calls, as fs/mount/ops passes them to the machine
  *   job.c       starts programs, and runs them one call at a time
- *   counter.c, rewrite.c, private.c   the programs and their checks. They do not include the machine's headers.
+ *   counter.c, rewrite.c, private.c, shared.c   the programs and their checks, without the machine's headers
  *
  * The checks are the rules of WRITING in pactfs-semantics(7). They judge by the results of calls and by the log:
- *   1 OneFile     a process and its children read what a file in memory would have
+ *   1 OneFile     processes that share a file read what a file in memory would have
  *   2 Committed   what a close, fsync or append has confirmed is in the log
  *   3 Announced   the next holder of a lock reads what was written under it; a rename publishes the whole file
  *   4 Attributes  a secret is replaced before others may read its file
- *   5 Rewrite     nothing of a rewrite is committed before its close or the end of its first second
+ *   5 Rewrite     nothing of a rewrite is committed or read before its close or the end of its first second
  *   6 Reader      read and fstat show the version of the open, until offset 0 is read again; appends are followed
  *   7 Times       a close changes no size or time; a new version or name changes an mtime
- *   8 Killed      nothing of a killed rewrite is committed
+ *   8 Killed      nothing of a killed rewrite is committed, and another process's writes stay
  *   9 Reported    after a fault, data is missing only if a call has failed
+ *  11 Later       neither a bare truncation nor fallocate removes what another host commits later
  *     Liveness    once all is well, each program ends, and no version remains */
 #ifndef PACT_SIM_FILES_H
 #define PACT_SIM_FILES_H

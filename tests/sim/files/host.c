@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -17,24 +18,27 @@ struct submission {
     struct task *task;
     struct written_commit commit;
     struct host_file *file; /* The commit is one of its users. */
-    bool has_content;
     struct submission *prev, *next;
 };
 
+struct written *host_machine(const struct host *host)
+{
+    written_set_time(host->written, clock_ms());
+    return host->written;
+}
+
 /* --- files --- */
 
+/* The clocks of the simulation jump, so each commit counts as later than all that the host has done. */
 static void follow_file(struct host *host, struct host_file *file, enum file_state if_missing)
 {
-    const struct node *node = state_node(mount_tree(host->mount), file->id);
-    struct committed now = {.state = if_missing};
-    struct node_stat stat;
-    if (node) {
-        node_stat(node, &stat);
-        now = (struct committed){
-            stat.unborn_of ? FILE_UNBORN : FILE_NAMED, node_data(node), stat.mtime_ns, stat.rewrites, true, stat.mzxid};
-    }
-    written_changed(&host->written, &file->written, now);
-    written_check(&host->written);
+    struct committed now = committed_of(mount_tree(host->mount), file->id, (struct committed){.state = if_missing});
+    now.wall_ns = INT64_MAX;
+    if (file->written)
+        written_changed(host_machine(host), file->written, now);
+    else
+        file->written = written_new_file(host_machine(host), file, now);
+    written_check(host->written);
 }
 
 struct host_file *host_find_file(const struct host *host, uint64_t id)
@@ -57,21 +61,20 @@ struct host_file *host_open_file(struct host *host, uint64_t id)
     return file;
 }
 
-static void put_file(struct host *host, struct host_file *file)
+void host_put_file(struct host *host, struct host_file *file)
 {
     if (--file->users)
         return;
-    written_free_file(&host->written, &file->written);
+    written_free_file(host->written, file->written);
     DL_DELETE(host->files, file);
     free(file);
 }
 
 void host_close_handle(struct host *host, struct handle *handle)
 {
-    struct host_file *file = (struct host_file *)handle->descriptor.file;
-    written_close(&host->written, &handle->descriptor);
-    handle->descriptor.file = NULL;
-    put_file(host, file);
+    written_free_descriptor(host->written, handle->descriptor);
+    handle->descriptor = NULL;
+    host_put_file(host, handle->file);
 }
 
 void host_changed(struct mount *mount, const struct changes *changes)
@@ -108,7 +111,7 @@ static void submission_free(struct submission *submission)
 {
     DL_DELETE(submission->host->submissions, submission);
     if (submission->file)
-        put_file(submission->host, submission->file);
+        host_put_file(submission->host, submission->file);
     free(submission);
 }
 
@@ -160,18 +163,20 @@ void task_finish(struct task *task, int code)
 static void end_commit(struct submission *submission, int code)
 {
     struct host *host = submission->host;
-    struct pending_version *version = submission->commit.version;
+    struct task *task;
     trace(host->mount->cluster, "mount %u: the commit of file %" PRIu64 " returns %s", host->mount->index,
           submission->file->id, error_name(code));
-    if (code == ERR_OK && version->subject)
-        written_confirmed(&host->written, version->subject);
-    for (size_t i = 0; code == ERR_OK && i < version->writer_count; i++)
-        written_confirmed(&host->written, version->writers[i]);
+    DL_FOREACH((code == ERR_OK ? host->tasks : NULL), task)
+    {
+        for (const struct handle *handle = task->handles; handle < task->handles + TASK_FDS; handle++)
+            if (handle == submission->commit.descriptor && handle->descriptor)
+                written_confirmed(host_machine(host), handle->descriptor);
+    }
     host->faults += code != ERR_OK;
     host->mount->cluster->outcome->counts.commits += code == ERR_OK;
-    written_answered(&host->written, version, code, clock_ms());
+    (void)written_answered(host_machine(host), submission->commit.version, code);
     submission_free(submission);
-    written_check(&host->written);
+    written_check(host_machine(host));
 }
 
 /* A check of a path has no data to lose, so the next session can repeat it. */
@@ -181,7 +186,7 @@ static void finish_commit(void *arg, const struct result *result)
     struct host *host = submission->host;
     if (host->mount->dead)
         return;
-    const bool only_checks = !submission->has_content && submission->commit.file_state != FILE_UNBORN;
+    const bool only_checks = !submission->commit.has_content && submission->commit.file_state != FILE_UNBORN;
     end_commit(submission, result->code == ERR_SESSION_EXPIRED && only_checks ? ERR_NO_QUORUM : result->code);
     host_run(host);
 }
@@ -190,13 +195,14 @@ static void finish_commit(void *arg, const struct result *result)
 static int judge_commit(const struct submission *submission)
 {
     const struct written_commit *commit = &submission->commit;
-    const struct handle *handle = (const struct handle *)commit->descriptor;
+    const struct handle *handle = commit->descriptor;
     struct cluster *cluster = submission->host->mount->cluster;
     if (handle && handle->orphaned)
         return ERR_SESSION_EXPIRED;
     if (commit->file_state == FILE_REMOVED || commit->file_state == FILE_LOST)
         return ERR_NO_NODE;
-    if (!submission->has_content && commit->file_state == FILE_NAMED && !(handle && handle->descriptor.unconfirmed))
+    if (!submission->commit.has_content && commit->file_state == FILE_NAMED &&
+        !(handle && written_descriptor_facts(handle->descriptor).unconfirmed))
         return ERR_OK;
     return !cluster->healed && !cluster->options.calm && chance(cluster, 20) ? ERR_QUOTA : CALL_WAITS;
 }
@@ -206,9 +212,7 @@ static void start_commit(struct host *host, struct written_commit *commit)
     struct submission *submission = submission_new(host);
     struct commit_ops ops;
     submission->commit = *commit;
-    submission->has_content =
-        commit->stage.open || commit->attr.mask || (commit->sponsor && commit->sponsor->append.len);
-    submission->file = (struct host_file *)commit->version->file;
+    submission->file = commit->file;
     submission->file->users++;
     const int code = judge_commit(submission);
     if (code != CALL_WAITS) {
@@ -234,14 +238,14 @@ static void run_tick(struct cluster *cluster, struct event *event)
         return;
     struct process *before = process_enter(&mount->process);
     host->wakes_ms = UINT64_MAX;
-    written_tick(&host->written, clock_ms(), client_writable(mount->client) == ERR_OK);
+    written_tick(host_machine(host), client_writable(mount->client) == ERR_OK);
     host_run(host);
     process_leave(before);
 }
 
 static void plan_tick(struct host *host)
 {
-    const uint64_t due_ms = written_due_ms(&host->written), now_ms = clock_ms();
+    const uint64_t due_ms = written_due_ms(host_machine(host)), now_ms = clock_ms();
     const struct event event = {.run = run_tick, .end = host->mount->process.end, .other = ENDS_MAX, .tag = due_ms};
     if (due_ms >= host->wakes_ms)
         return;
@@ -249,17 +253,28 @@ static void plan_tick(struct host *host)
     event_add(host->mount->cluster, event, due_ms > now_ms ? (due_ms - now_ms) * MS : 0);
 }
 
+static struct task *take_visitor(struct host *host, bool all)
+{
+    struct visit *visit = written_next_visit(host->written, all);
+    struct task *task = visit ? (struct task *)(void *)((char *)visit - offsetof(struct task, visit)) : NULL;
+    if (task)
+        host_put_file(host, task->visited);
+    return task;
+}
+
 void host_run(struct host *host)
 {
     struct written_commit commit;
     for (struct task *task;;) {
-        written_check(&host->written);
-        if (written_next_commit(&host->written, &commit)) {
+        written_check(host_machine(host));
+        if (written_next_commit(host_machine(host), &commit)) {
             start_commit(host, &commit);
             stage_clear(&commit.stage);
-        } else if ((task = (struct task *)written_next_answer(&host->written))) {
+        } else if ((task = (struct task *)written_next_answer(host_machine(host)))) {
             task->then(task, task->waiter.code);
-        } else {
+        } else if ((task = take_visitor(host, false))) {
+            task->then(task, CALL_AGAIN);
+        } else if (!written_facts(host->written).has_outputs) {
             break;
         }
     }
@@ -271,7 +286,7 @@ void host_session(struct mount *mount, uint64_t session)
     if (!mount->host || mount->dead)
         return;
     mount->host->faults += !session;
-    written_session(&mount->host->written, session);
+    written_session(host_machine(mount->host), session);
     host_run(mount->host);
 }
 
@@ -279,25 +294,18 @@ void host_session(struct mount *mount, uint64_t session)
 
 struct actor task_actor(const struct task *task)
 {
-    return (struct actor){.family = task->family,
-                          .author.pid = (uint32_t)task->family.pids[0],
-                          .now_ms = clock_ms(),
-                          .wall_ns = clock_wall_ns()};
+    return (struct actor){
+        .family = task->family, .author.pid = (uint32_t)task->family.pids[0], .wall_ns = clock_wall_ns()};
 }
 
 static void restore_handle(struct task *task, struct handle *handle)
 {
     struct host *host = task->host;
-    const struct actor actor = task_actor(task);
-    struct host_file *file = host_open_file(host, handle->id);
-    struct bookmark *bookmark = &handle->bookmark;
-    handle->orphaned |= file->written.committed.state == FILE_REMOVED;
-    handle->descriptor = (struct descriptor){.opener = handle->descriptor.opener,
-                                             .reads = handle->flags & OPEN_READ,
-                                             .writes = handle->flags & OPEN_WRITE,
-                                             .bookmark = bookmark};
-    bookmark->dirty |= bookmark->creates && !bookmark->unclosed && host->left_session != host->written.session;
-    written_restore(&host->written, &file->written, &handle->descriptor, &actor);
+    handle->file = host_open_file(host, handle->id);
+    handle->orphaned |= written_file_facts(handle->file->written).state == FILE_REMOVED;
+    handle->mode.unconfirmed = false;
+    handle->descriptor = written_restore(host_machine(host), handle->file->written, handle, &handle->bookmark,
+                                         &handle->mode, host->left_session == host_own_session(host));
     host->mount->cluster->outcome->counts.restored++;
     host_run(host);
 }
@@ -343,11 +351,17 @@ static void free_worker(struct host *host)
     DL_FOREACH(host->tasks, task)
     {
         for (struct handle *handle = task->handles; handle < task->handles + TASK_FDS; handle++) {
-            struct bookmark scratch = handle->bookmark;
-            handle->descriptor.bookmark = &scratch;
-            if (handle->descriptor.file)
+            handle->left = handle->bookmark;
+        }
+    }
+    while (take_visitor(host, true))
+        ;
+    DL_FOREACH(host->tasks, task)
+    {
+        for (struct handle *handle = task->handles; handle < task->handles + TASK_FDS; handle++) {
+            if (handle->descriptor)
                 host_close_handle(host, handle);
-            handle->descriptor.bookmark = NULL;
+            handle->bookmark = handle->left;
         }
     }
     DL_FOREACH_SAFE(host->submissions, submission, next)
@@ -355,7 +369,23 @@ static void free_worker(struct host *host)
         submission_free(submission);
     }
     assert(!host->files);
-    host->written = (struct written){.interval_ms = DEFAULT_COMMIT_MS};
+    written_free(host->written);
+}
+
+static bool is_reaped(void *arg, int32_t pid)
+{
+    const struct task *task;
+    DL_FOREACH(((const struct host *)arg)->tasks, task)
+    {
+        if (family_has(&task->family, pid))
+            return false;
+    }
+    return true;
+}
+
+static void start_worker(struct host *host)
+{
+    host->written = written_new(DEFAULT_COMMIT_MS, is_reaped, host);
     host->wakes_ms = UINT64_MAX;
     host->state = WORKER_STARTS;
 }
@@ -367,9 +397,10 @@ void host_lose_worker(struct mount *mount)
     if (!host)
         return;
     if (host->state == WORKER_SERVES)
-        host->left_session = host->written.session;
+        host->left_session = written_facts(host->written).session;
     host->faults++;
     free_worker(host);
+    start_worker(host);
     DL_FOREACH(host->tasks, task)
     {
         if (task->then)
@@ -380,7 +411,8 @@ void host_lose_worker(struct mount *mount)
 struct host *host_new(struct mount *mount)
 {
     struct host *host = mem_new(sizeof *host);
-    *host = (struct host){.mount = mount, .written.interval_ms = DEFAULT_COMMIT_MS, .wakes_ms = UINT64_MAX};
+    host->mount = mount;
+    start_worker(host);
     return host;
 }
 
@@ -394,13 +426,14 @@ void host_free(struct host *host)
 
 bool host_is_idle(const struct host *host)
 {
-    const struct written *written = &host->written;
-    return !host->files && !written->versions && !written->timers && !written->to_answer && !written->bytes;
+    const struct written_facts facts = written_facts(host->written);
+    return !host->files && !facts.has_writes && !facts.has_outputs && !facts.has_readers && !facts.bytes &&
+           !facts.old_bytes && written_due_ms(host->written) == UINT64_MAX;
 }
 
 uint64_t host_own_session(const struct host *host)
 {
-    return host->written.session;
+    return written_facts(host->written).session;
 }
 
 uint64_t host_faults(const struct host *host)

@@ -7,7 +7,7 @@
 #include "tests/sim/mount.h"
 
 struct host_file {
-    struct written_file written; /* It comes first, so that a descriptor leads here. */
+    struct written_file *written;
     uint64_t id;
     unsigned users;
     struct host_file *prev, *next;
@@ -15,8 +15,10 @@ struct host_file {
 
 /* An open file description. All but the machine's descriptor outlives a worker. */
 struct handle {
-    struct descriptor descriptor; /* It comes first. Its file is NULL while there is no worker. */
-    struct bookmark bookmark;
+    struct descriptor *descriptor; /* NULL while there is no worker. */
+    struct host_file *file;
+    struct open_mode mode;
+    struct bookmark bookmark, left; /* `left` saves the bookmark while a killed worker is freed. */
     uint64_t id;
     unsigned flags; /* enum open_flag; 0 if the handle is not open */
     bool orphaned;  /* The file was gone when a worker took the handle over. */
@@ -36,6 +38,8 @@ struct task {
     task_step *then; /* What follows the waiter's answer or the request's result. NULL if there is no call. */
     task_step *sent; /* What follows the result of `request`. */
     struct request request;
+    struct visit visit;
+    struct host_file *visited; /* The queued visit is one of its users. */
     struct handle *handle;
     unsigned flags;
     uint64_t id; /* The znode in the last result. */
@@ -48,7 +52,7 @@ enum worker_state { WORKER_STARTS, WORKER_ASKS, WORKER_SERVES };
 struct host {
     struct mount *mount;
     enum worker_state state;
-    struct written written;
+    struct written *written;
     uint64_t left_session; /* The session of the last worker that served. */
     uint64_t wakes_ms;     /* When the next tick is planned, or UINT64_MAX. */
     uint64_t faults;
@@ -57,9 +61,12 @@ struct host {
     struct submission *submissions;
 };
 
+/* Returns the machine, which knows the time. */
+struct written *host_machine(const struct host *host);
 /* Returns the file with one more user. */
 struct host_file *host_open_file(struct host *host, uint64_t id);
 struct host_file *host_find_file(const struct host *host, uint64_t id); /* Returns NULL if it is not open. */
+void host_put_file(struct host *host, struct host_file *file);
 void host_close_handle(struct host *host, struct handle *handle);
 struct actor task_actor(const struct task *task);
 

@@ -10,8 +10,9 @@
 
 enum { QUIET_US = 8000 * MS }; /* No program starts in this last part of a run whose liveness is judged. */
 
-static const struct program_text *const texts[] = {&counter_text, &rewrite_text, &reader_text,  &publish_text,
-                                                   &model_text,   &secret_text,  &follower_text};
+static const struct program_text *const texts[] = {&counter_text,  &rewrite_text, &reader_text,
+                                                   &publish_text,  &model_text,   &secret_text,
+                                                   &follower_text, &worker_text,  &part_text};
 enum { TEXTS = sizeof texts / sizeof texts[0] };
 
 struct files *files_new(struct cluster *cluster)
@@ -78,6 +79,12 @@ static void step_done(void *arg, int code)
     struct cluster *cluster = job->cluster;
     const uint64_t usual_us = spread(cluster, chance(cluster, 60) ? 200 * MS : MS);
     note(cluster, 'J', (uint64_t)job->pid, (uint64_t)code);
+    if (code == CALL_AGAIN) {
+        job->next = job->last;
+        job->pause_us = 0;
+        plan(job, 0);
+        return;
+    }
     if (code != ERR_OK)
         trace(cluster, "mount %u: %s gets %s", job->mount->index, job->name, error_name(code));
     job->code = code;
@@ -132,6 +139,7 @@ static int take_step(struct job *job)
     if (job->phase == JOB_RUNS)
         trace(job->cluster, "mount %u: %s takes step %d", job->mount->index, job->name,
               (int)(job->next - job->text->steps));
+    job->last = job->next;
     if (*job->next)
         return (*job->next++)(job);
     task_free(job->task);

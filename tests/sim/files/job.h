@@ -1,7 +1,8 @@
 /* job.h - a program that runs once, in a process of its own.
  *
  * A program is a list of steps that ends with NULL. A step makes at most one call that can wait, and returns the call's
- * result. A step may change job.next to choose the step after it. After an error the process is killed. */
+ * result. A step may change job.next to choose the step after it. After an error the process is killed. A step
+ * whose call has waited for a rewrite runs again. */
 #ifndef PACT_SIM_JOB_H
 #define PACT_SIM_JOB_H
 
@@ -30,7 +31,7 @@ struct program_text {
 /* What is known of one rewrite or new file. Its index is the tag in the content. */
 struct record {
     uint32_t words, written;       /* The planned length, and how much of it write(2) has accepted. */
-    uint64_t first_us;             /* The time of the first write. */
+    uint64_t opened_us, first_us;  /* The times of the truncation and of the first write. */
     uint64_t closed_us, killed_us; /* When the close was called, or the writer was killed; or 0. */
     uint32_t committed;            /* The length that the log has had last, or 0. */
     int64_t date_ns;               /* The date of that entry. */
@@ -44,7 +45,7 @@ struct job {
     uint64_t serial;                 /* Only the event with this tag concerns the job. */
     const struct program_text *text; /* NULL between two programs. */
     enum job_phase phase;
-    job_step *const *next;
+    job_step *const *next, *const *last;
     struct task *task;
     int32_t pid;
     int code;          /* The result of the last step. */
@@ -62,9 +63,9 @@ struct job {
             bool is_sure; /* It has given the lock up for the last time. */
         } counter;
         struct {
-            uint32_t opened[WORDS_MAX]; /* The content that the mount's tree had at the open. */
+            uint32_t opened[WORDS_MAX]; /* The content that the host had at the open. */
             size_t words, position;
-            bool stat_differs;
+            bool is_committed, stat_differs;
         } reader;
         struct {
             uint8_t bytes[MODEL_BYTES], written[8];
@@ -87,7 +88,8 @@ struct files {
 };
 
 extern const struct program_text counter_text, rewrite_text, reader_text, follower_text, publish_text, model_text,
-    secret_text;
+    secret_text, worker_text, part_text;
+extern job_step *const job_removes_file[]; /* It serves as `at_end`. */
 
 int32_t job_new_pid(struct job *job);
 int job_repeat(struct job *job, int code); /* Makes the running step the next one too, and returns the code. */

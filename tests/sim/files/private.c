@@ -10,7 +10,7 @@ static int remove_file(struct job *job)
     return call_remove(job->task, job->name, 0);
 }
 
-static job_step *const at_end[] = {remove_file, NULL};
+job_step *const job_removes_file[] = {remove_file, NULL};
 
 /* --- random calls on several descriptors, compared with a file in memory ---
  *
@@ -165,7 +165,7 @@ static int close_all(struct job *job)
 }
 
 static job_step *const model_steps[] = {make_file, call_some, close_all, NULL};
-const struct program_text model_text = {"model", model_steps, at_end};
+const struct program_text model_text = {"model", model_steps, job_removes_file};
 
 /* --- a secret is overwritten, and then all may read its file --- */
 
@@ -216,4 +216,4 @@ static int check_mode(struct job *job)
 
 static job_step *const secret_steps[] = {provide_secret, overwrite_secret, widen_access,
                                          close_secret,   check_mode,       NULL};
-const struct program_text secret_text = {SECRET_PREFIX, secret_steps, at_end};
+const struct program_text secret_text = {SECRET_PREFIX, secret_steps, job_removes_file};

@@ -221,8 +221,10 @@ static void check_closed(struct job *job, const char *name)
         violated(job->cluster, job_loss_check(job), "%s has closed %u words, and the log has %u", job->name,
                  record->written, record->committed);
     const size_t bytes = read_named(mount_tree(job->mount), name, content, sizeof content, NULL);
-    if (tag_of(job->cluster->files, content, bytes) != job->tag || record->closed_us - record->first_us >= SECOND_US ||
-        !is_time_kept(record, before->mtime_ns) || call_stat(job->task, name, &after) != ERR_OK)
+    if (tag_of(job->cluster->files, content, bytes) != job->tag ||
+        tag_of(job->cluster->files, content, task_peek(job->task, name, content, sizeof content)) != job->tag ||
+        record->closed_us - record->first_us >= SECOND_US || !is_time_kept(record, before->mtime_ns) ||
+        call_stat(job->task, name, &after) != ERR_OK)
         return;
     if (after.size != before->size || after.mtime_ns != before->mtime_ns || after.ctime_ns != before->ctime_ns)
         violated(job->cluster, "Times", "the close of %s has changed the size or a time of the file", job->name);
@@ -240,14 +242,32 @@ static int provide_log(struct job *job)
     return call_provide(job->task, LOG_NAME, 0644, (struct bytes){0});
 }
 
-static int open_document_and_log(struct job *job)
+/* Two rewrites on one host mix once the wait for the first is over, and no check could judge the result. */
+static bool would_overlap(const struct job *job)
 {
-    const int code =
-        chance(job->cluster, 500) ? call_open(job->task, LOG_FD, LOG_NAME, OPEN_WRITE | OPEN_APPEND) : ERR_OK;
+    const struct job *jobs = job->cluster->files->jobs[job->mount->index];
+    for (const struct job *other = jobs; other < jobs + JOBS; other++) {
+        if (other->text != &rewrite_text || !task_flags(other->task, FILE_FD))
+            continue;
+        const struct record *its = record_of(other);
+        if (job->cluster->now_us - (its->written ? its->first_us : its->opened_us) >= LAST_WRITE_US)
+            return true;
+    }
+    return task_waited_ms(job->task) >= QUEUE_WAIT_MS;
+}
+
+static int open_log_to_append(struct job *job)
+{
     begin_record(job);
     job->rounds = chance(job->cluster, 100);
+    return chance(job->cluster, 500) ? call_open(job->task, LOG_FD, LOG_NAME, OPEN_WRITE | OPEN_APPEND) : ERR_OK;
+}
+
+static int empty_document(struct job *job)
+{
+    record_of(job)->opened_us = job->cluster->now_us;
     job->pause_us = chance(job->cluster, 300) ? spread(job->cluster, 400 * MS) : 0;
-    return code != ERR_OK ? code : call_open(job->task, FILE_FD, DOCUMENT_NAME, OPEN_WRITE | OPEN_TRUNCATE);
+    return would_overlap(job) ? ERR_BUSY : call_open(job->task, FILE_FD, DOCUMENT_NAME, OPEN_WRITE | OPEN_TRUNCATE);
 }
 
 static int check_rewritten(struct job *job)
@@ -257,8 +277,8 @@ static int check_rewritten(struct job *job)
 }
 
 static job_step *const rewrite_steps[] = {
-    provide_document,   provide_log, open_document_and_log, write_piece,     append_to_log,
-    check_log_and_loop, linger,      close_version,         check_rewritten, NULL};
+    provide_document,   provide_log, open_log_to_append, empty_document,  write_piece, append_to_log,
+    check_log_and_loop, linger,      close_version,      check_rewritten, NULL};
 const struct program_text rewrite_text = {"rewrite", rewrite_steps, NULL};
 
 /* --- publishing a new file by a rename, before or after its close --- */
@@ -295,19 +315,34 @@ const struct program_text publish_text = {"fresh", publish_steps, NULL};
 
 /* --- reading the document in pieces --- */
 
+/* The time of an uncommitted version may change with its commit, if the host's clock is wrong. */
 static void note_opened(struct job *job)
 {
+    uint32_t first = 0;
     job->reader.position = 0;
-    job->reader.words =
-        read_named(mount_tree(job->mount), DOCUMENT_NAME, job->reader.opened, sizeof job->reader.opened, &job->stat) /
-        WORD;
+    job->reader.words = task_peek(job->task, DOCUMENT_NAME, job->reader.opened, sizeof job->reader.opened) / WORD;
+    read_named(mount_tree(job->mount), DOCUMENT_NAME, &first, WORD, &job->stat);
+    job->reader.is_committed = first == job->reader.opened[0] && host_faults(job->mount->host) == 0;
+}
+
+static void check_seen(struct job *job)
+{
+    const uint32_t tag = tag_of(job->cluster->files, job->reader.opened, job->reader.words * WORD);
+    const struct record *record = tag ? &job->cluster->files->records[tag] : NULL;
+    if (record && !record->closed_us && job->cluster->now_us - record->first_us < SECOND_US)
+        violated(job->cluster, "Rewrite", "%s reads a rewrite before its close", job->name);
 }
 
 static int open_document(struct job *job)
 {
+    const int code =
+        task_waited_ms(job->task) < QUEUE_WAIT_MS ? call_open(job->task, FILE_FD, DOCUMENT_NAME, OPEN_READ) : ERR_BUSY;
+    if (code != ERR_OK)
+        return code;
     note_opened(job);
+    check_seen(job);
     job->rounds = (unsigned)pick(job->cluster, 2);
-    return job->reader.words ? call_open(job->task, FILE_FD, DOCUMENT_NAME, OPEN_READ) : ERR_NO_NODE;
+    return job->reader.words ? ERR_OK : ERR_NO_NODE;
 }
 
 /* If the version is no longer available, fstat cannot show its time, and the next read fails. */
@@ -317,7 +352,8 @@ static int stat_document(struct job *job)
     if (chance(job->cluster, 500))
         return ERR_OK;
     call_fstat(job->task, FILE_FD, job->reader.position * WORD, &stat);
-    job->reader.stat_differs = stat.size != job->stat.size || stat.mtime_ns != job->stat.mtime_ns;
+    job->reader.stat_differs =
+        stat.size != job->reader.words * WORD || (job->reader.is_committed && stat.mtime_ns != job->stat.mtime_ns);
     return ERR_OK;
 }
 
@@ -341,17 +377,37 @@ static int read_piece(struct job *job)
     return ERR_OK;
 }
 
+/* Many programs read once more after the end. */
+static int read_end_twice(struct job *job)
+{
+    uint32_t word;
+    for (int i = 0; i < 2; i++) {
+        size_t len = WORD;
+        const int code = call_read(job->task, FILE_FD, job->reader.words * WORD, &word, &len);
+        if (code != ERR_OK)
+            return code;
+        if (len)
+            violated(job->cluster, "Reader", "%s reads the end of another version", job->name);
+    }
+    return ERR_OK;
+}
+
 /* A second read of offset 0 begins the newest version. */
 static int read_again(struct job *job)
 {
-    if (!job->rounds--)
+    if (!job->rounds || task_waited_ms(job->task) >= QUEUE_WAIT_MS)
         return call_close(job->task, FILE_FD, false);
     note_opened(job);
-    job->next--;
-    return read_piece(job);
+    job->next -= 2;
+    const int code = read_piece(job);
+    if (code != ERR_OK)
+        return code;
+    check_seen(job);
+    job->rounds--;
+    return job->reader.words ? ERR_OK : ERR_NO_NODE;
 }
 
-static job_step *const reader_steps[] = {open_document, stat_document, read_piece, read_again, NULL};
+static job_step *const reader_steps[] = {open_document, stat_document, read_piece, read_end_twice, read_again, NULL};
 const struct program_text reader_text = {"reader", reader_steps, NULL};
 
 /* --- following the log, as tail -f does --- */

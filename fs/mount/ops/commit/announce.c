@@ -106,7 +106,7 @@ static struct concerned find_concerned(struct mount *mount, const struct name_ch
 static struct written_file *find_written(struct mount *mount, fuse_ino_t ino)
 {
     struct file *file = ino ? files_find(mount, ino) : NULL;
-    return file ? &file->written : NULL;
+    return file ? file->written : NULL;
 }
 
 /* Returns whether the call certainly has nothing to wait for. */
@@ -114,7 +114,7 @@ static bool is_clear(struct mount *mount, const struct concerned *concerned)
 {
     struct result result;
     const struct written *written = files_lock(mount);
-    const bool clear = !written->versions && !written->unreported && !find_written(mount, concerned->named[0]) &&
+    const bool clear = !written_facts(written).has_writes && !find_written(mount, concerned->named[0]) &&
                        !find_written(mount, concerned->named[1]);
     files_unlock(mount);
     return clear || request_resumed(mount, request_unique(), &result);
@@ -139,14 +139,15 @@ static void announce_change(fuse_req_t req, struct name_change change)
     call->again = handle_announced;
     call->copy = copy_change(&change);
     actor.family = family_of_thread(fuse_req_ctx(req)->pid);
-    if (concerned.named[0])
-        actor.family = family_read(mount, fuse_req_ctx(req)->pid);
     struct written *written = files_lock(mount);
-    if (!concerned.named[0])
-        files_trace(mount, NULL, KINSHIP_ANY, &actor.family);
+    if (concerned.named[0])
+        files_trace(mount, &actor.family);
+    else
+        files_trace_foreign(mount, NULL, &actor.family);
     const struct announcement announcement = {
         .named = {find_written(mount, concerned.named[0]), find_written(mount, concerned.named[1])},
         .doomed = find_written(mount, concerned.doomed),
+        .renames = change.kind == CALL_RENAME,
         .releases = change.kind == CALL_UNLINK || change.kind == CALL_RMDIR};
     written_announce(written, &announcement, &actor, &call->waiter);
     if (written_wait(&call->waiter)) {

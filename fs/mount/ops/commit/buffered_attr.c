@@ -6,8 +6,8 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/ops/commit/commit.h"
-#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/processes/author.h"
+#include "fs/mount/processes/inquiry.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/principal.h"
 
@@ -59,13 +59,13 @@ static bool may_buffer(fuse_req_t req, fuse_ino_t ino, const struct op_set_attr 
     if (mount->writes_through || mount_stat(mount, set->at.id, &was) != ERR_OK)
         return false;
     struct node_stat is = was;
-    files_show(mount, ino, fuse_req_ctx(req)->pid, &is);
+    files_show(mount, ino, &is);
     inode_set_attr(&is, set, 0);
     return !(takes_access(fuse_req_ctx(req)->uid, &was, &is) && may_go_ahead(&was, set)) &&
            is_granted_change(mount, &was, &is);
 }
 
-/* A call by path must have its path checked (by_path.h). A whole version is exempt, so that it stays whole. */
+/* /proc is asked only if the answer matters. */
 bool buffered_attr_add(fuse_req_t req, fuse_ino_t ino, const struct op_set_attr *set)
 {
     struct mount *mount = mount_of(req);
@@ -73,20 +73,20 @@ bool buffered_attr_add(fuse_req_t req, fuse_ino_t ino, const struct op_set_attr 
     if (!files_in_flux(mount->files, ino) || !may_buffer(req, ino, set))
         return false;
     struct actor actor = actor_now((struct author){0});
-    struct file *file = files_enter(mount, ino, tid, KINSHIP_ANY, &actor.family);
+    actor.family = family_of_thread(tid);
+    struct file *file = files_enter(mount, ino);
     if (!file)
         return false;
-    struct pending_version *version = written_own_version(&file->written, &actor.family);
-    if (version && !pending_is_whole(version) && file->written.committed.state != FILE_UNBORN) {
+    files_trace_foreign(mount, file, &actor.family);
+    bool is_buffered = written_set_attr(file->written, &actor, set, true);
+    if (!is_buffered && written_may_be_joined(file->written, false)) {
         files_unlock(mount);
-        const bool by_path = caller_follows_path(tid);
+        const bool by_path = inquire_by_path(tid) == ANSWER_YES;
         files_lock(mount);
-        version = by_path ? NULL : written_own_version(&file->written, &actor.family);
+        is_buffered = written_set_attr(file->written, &actor, set, by_path);
     }
-    if (version)
-        written_set_attr(version, &actor, set);
     files_leave(mount, file);
-    return version;
+    return is_buffered;
 }
 
 /* --- submitting --- */
@@ -116,14 +116,14 @@ void buffered_attr_submit(fuse_req_t req, fuse_ino_t ino, struct node_change *ch
     const bool goes_ahead = first->kind == OP_SET_ATTR && mount_stat(mount, change->id, &committed) == ERR_OK &&
                             may_go_ahead(&committed, &first->set_attr);
     struct actor actor = actor_now(author_of(req));
-    actor.family = family_read(mount, fuse_req_ctx(req)->pid);
+    inquire_family(mount->fdtables, fuse_req_ctx(req)->pid, &actor.family);
     struct call *call = call_new(req, submit_settled);
     call->arg = change;
     struct written *written = files_lock(mount);
     struct file *file = files_find(mount, ino);
     if (file && goes_ahead)
-        written_attr_sent(&file->written, &actor, &first->set_attr);
+        written_attr_sent(file->written, &actor, &first->set_attr);
     else if (file)
-        written_settle(written, &file->written, &actor, &call->waiter);
+        written_settle(written, file->written, &actor, &call->waiter);
     commits_await(call);
 }

@@ -7,8 +7,7 @@ void close_report(struct handle *handle)
     struct mount *mount = handle->mount;
     struct node_stat stat;
     files_lock(mount);
-    const bool unclosed = handle->descriptor.bookmark->unclosed;
-    handle->descriptor.bookmark->unclosed = false;
+    const bool unclosed = written_take_unclosed(handle->descriptor);
     files_unlock(mount);
     if (!unclosed)
         return;

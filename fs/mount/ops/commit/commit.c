@@ -15,16 +15,10 @@
 #include "fs/mount/ops/commit/origin_commit.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
 
 static struct call *call_of(struct waiter *waiter)
 {
     return (struct call *)(void *)((char *)waiter - offsetof(struct call, waiter));
-}
-
-static bool has_content(const struct written_commit *commit)
-{
-    return commit->stage.open || commit->attr.mask || (commit->sponsor && commit->sponsor->append.len);
 }
 
 /* --- the end of a commit --- */
@@ -41,7 +35,7 @@ static int code_of(struct mount *mount, const struct written_commit *commit, int
 {
     const bool is_between_sessions =
         commit->session != atomic_load(&mount->own_session) || client_writable(mount->client) == ERR_SESSION_EXPIRED;
-    const bool only_checks = !has_content(commit) && commit->file_state != FILE_UNBORN;
+    const bool only_checks = !commit->has_content && commit->file_state != FILE_UNBORN;
     return code == ERR_SESSION_EXPIRED && only_checks && is_between_sessions ? ERR_NO_QUORUM : resumed_code(code);
 }
 
@@ -61,22 +55,19 @@ static void end_submitted(struct call *call, int code)
 {
     struct mount *mount = call->mount;
     struct written_commit *commit = call->copy;
-    struct written *written = files_lock(mount);
-    const struct file *file = (const struct file *)commit->version->file;
+    const struct commit_end end = written_answered(files_lock(mount), commit->version, code);
+    const struct file *file = end.file;
     const fuse_ino_t ino = file->ino;
     const uint64_t id = file->id;
-    const bool is_unheard = commit->version->writer_count && !commit->version->waiter_count;
     if (code == ERR_NO_NODE && !control_is(ino))
         commit_to_inode(mount, file, commit);
-    written_answered(written, commit->version, code, clock_ms());
-    const bool is_lost = code != ERR_OK && call->handle && call->handle->descriptor.error;
+    const bool is_lost = code != ERR_OK && call->handle && written_descriptor_facts(call->handle->descriptor).error;
     files_leave(mount, call->arg);
-    if (is_lost && is_unheard)
+    if (is_lost && end.is_unheard)
         log_at(LOG_ERR, "the data written to inode %llu, which is still open, is lost: %s", (unsigned long long)ino,
                error_text(code));
     if (commit->reopens && code != ERR_OK)
         closes_send(mount->closes, id);
-    writeback_wake(mount->writeback, ino);
     stage_clear(&commit->stage);
     if (call->handle)
         handle_unref(call->handle);
@@ -105,7 +96,7 @@ static struct committer look_at_handle(struct handle *handle)
     if (handle->origin && origin_is_moot(handle->mount, handle->origin))
         handle_end_origin(handle);
     const struct committer committer = {handle->origin != NULL,
-                                        handle_lost(handle) || fence_holds(handle->mount, handle->descriptor.opener),
+                                        handle_lost(handle) || fence_holds(handle->mount, handle->mode.opener),
                                         handle->control == CONTROL_NONE ? handle->voider : 0};
     pthread_mutex_unlock(&handle->lock);
     return committer;
@@ -128,7 +119,7 @@ static void submit_data(struct call *call, uint64_t id, const struct committer *
     if (call->req && !call->finish_value && committer->voider && committer->voider == fuse_req_ctx(call->req)->pid)
         cache_written(mount->cache, id);
     if (committer->checks) {
-        origin_commit(call, &ops, !has_content(commit), commit->alone);
+        origin_commit(call, &ops, !commit->has_content, commit->alone);
         return;
     }
     const struct request request = commit_ops_request(&ops);
@@ -145,7 +136,7 @@ static bool submit_version(struct call *call, uint64_t id, int *code)
     char room[CONTROL_TEXT_BYTES];
     struct request request;
     *code = committer.lost ? ERR_SESSION_EXPIRED : state == FILE_REMOVED || state == FILE_LOST ? ERR_NO_NODE : ERR_OK;
-    if (committer.lost || (!committer.checks && (*code != ERR_OK || (state == FILE_NAMED && !has_content(commit)))))
+    if (committer.lost || (!committer.checks && (*code != ERR_OK || (state == FILE_NAMED && !commit->has_content))))
         return false;
     if (state != FILE_TEXT) {
         submit_data(call, id, &committer);
@@ -162,8 +153,8 @@ static bool submit_version(struct call *call, uint64_t id, int *code)
 static void submit_commit(struct mount *mount, const struct written_commit *commit)
 {
     struct call *call = call_new_own(mount, finish_commit);
-    struct file *file = (struct file *)commit->version->file;
-    struct handle *handle = (struct handle *)commit->descriptor;
+    struct file *file = commit->file;
+    struct handle *handle = commit->descriptor;
     const uint64_t id = file->id;
     int code;
     file->handles++;
@@ -177,7 +168,7 @@ static void submit_commit(struct mount *mount, const struct written_commit *comm
         call->req = sponsor->req;
         call->unique = sponsor->unique;
         call->finish_value = sponsor->finish_value;
-        call->interruptible = sponsor->waiter.append.len && !commit->version->writer_count;
+        call->interruptible = commit->only_appends;
     }
     files_unlock(mount);
     if (submit_version(call, id, &code))
@@ -223,7 +214,7 @@ void commits_run(struct mount *mount)
 void commits_await(struct call *call)
 {
     struct mount *mount = call->mount;
-    const bool waits = written_wait(&call->waiter), has_outputs = files_have_outputs(mount);
+    const bool waits = written_wait(&call->waiter), has_outputs = written_facts(files_machine(mount)).has_outputs;
     files_unlock(mount);
     if (has_outputs)
         commits_run(mount);
@@ -258,12 +249,6 @@ int commits_code_for_path(int code)
     return code == ERR_SESSION_EXPIRED ? ERR_IO : code;
 }
 
-void commits_due(struct mount *mount)
-{
-    files_tick(mount);
-    commits_run(mount);
-}
-
 void commits_session(struct mount *mount, uint64_t session)
 {
     written_session(files_lock(mount), session);
@@ -279,7 +264,7 @@ bool commit_resumed(struct handle *handle)
     if (!request_resumed(handle->mount, request_unique(), &result) ||
         (result.code != ERR_OK && result.code != ERR_NO_NODE))
         return false;
-    written_recovered(files_lock(handle->mount), &handle->descriptor);
+    written_recovered(files_lock(handle->mount), handle->descriptor);
     files_unlock(handle->mount);
     return true;
 }
@@ -294,8 +279,8 @@ static void await_through(struct handle *handle, struct call *call)
 void commit_handle(struct handle *handle, struct call *call)
 {
     struct written *written = files_lock(handle->mount);
-    call->waiter = (struct waiter){.final = true, .code = written_report(written, &handle->descriptor)};
-    written_sync(written, &handle->descriptor, NULL, &call->waiter);
+    call->waiter = (struct waiter){.final = true, .code = written_report(written, handle->descriptor)};
+    written_sync(written, handle->descriptor, NULL, &call->waiter);
     await_through(handle, call);
 }
 
@@ -327,26 +312,27 @@ void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes)
                                    .code = handle_may_write(handle, size, size + bytes.len, bytes.len)};
     struct written *written = files_lock(handle->mount);
     if (call->waiter.code == ERR_OK)
-        call->waiter.code = written_report(written, &handle->descriptor);
+        call->waiter.code = written_report(written, handle->descriptor);
     if (call->waiter.code == ERR_OK && bytes.len)
-        written_append(written, &handle->descriptor, &actor, &call->waiter);
+        written_append(written, handle->descriptor, &actor, &call->waiter);
     await_through(handle, call);
 }
 
 /* An fsync that has nothing to commit brings the mount up to date instead. */
 void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
 {
+    files_wait_dropping(mount_of(req)->files, ino);
     struct handle *handle = fi->fh & GHOST_FH ? NULL : handle_lock(mount_of(req), fi->fh);
-    struct family family;
+    struct family family = family_of_thread(fuse_req_ctx(req)->pid);
     if (!handle) {
         reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_INVALID);
         return;
     }
     commit_resumed(handle);
     struct call *call = call_new(req, call_reply_code);
-    struct written *written = handle_enter(handle, fuse_req_ctx(req)->pid, KINSHIP_WHOLE, &family);
-    call->waiter = (struct waiter){.final = true, .code = written_report(written, &handle->descriptor)};
-    written_sync(written, &handle->descriptor, &family, &call->waiter);
+    struct written *written = handle_enter(handle, &family);
+    call->waiter = (struct waiter){.final = true, .code = written_report(written, handle->descriptor)};
+    written_sync(written, handle->descriptor, &family, &call->waiter);
     if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
         await_through(handle, call);
         return;

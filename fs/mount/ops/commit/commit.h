@@ -8,8 +8,6 @@
 
 /* Takes all outputs. The caller holds no lock of a handle or of the files. */
 void commits_run(struct mount *mount);
-/* Serves the timers, in the thread of writeback.h. */
-void commits_due(struct mount *mount);
 /* Tells the mount's session, or 0 when it is lost. */
 void commits_session(struct mount *mount, uint64_t session);
 

@@ -131,6 +131,7 @@ static bool is_portable(const struct first_commit *first)
 static void take_file(struct first_commit *first, const struct node_stat *file, bool made)
 {
     struct handle *handle = first->call->handle;
+    const struct written_commit *commit = first->call->copy;
     const struct fuse_ctx *opener = &first->origin->opener;
     int code = made ? ERR_OK : access_allowed_for(opener, file, access_of_flags(first->origin->flags));
     if (code == ERR_OK && opener->uid != 0 && written_without_set_id(file->mode) != file->mode)
@@ -147,8 +148,10 @@ static void take_file(struct first_commit *first, const struct node_stat *file, 
         closes_send(handle->mount->closes, first->ops[1].write.at.id);
         first->ops[1].write.end = WRITE_STAYS_OPEN;
     }
+    if (commit->is_bare)
+        commit_ops_unguard(&first->owner, &first->ops[1].write);
     first->ops[1].write.at.id = first->ops[2].set_attr.at.id = file->id;
-    if (!(((const struct written_commit *)first->call->copy)->attr.mask & ATTR_MODE)) /* It was the old file's mode. */
+    if (!(commit->attr.mask & ATTR_MODE)) /* It was the old file's mode. */
         first->ops[2].set_attr.mask &= ~(uint32_t)ATTR_MODE;
     write_settled(first);
 }
@@ -245,6 +248,7 @@ static void follow_path(struct first_commit *first)
 static void finish_check(struct call *step, const struct result *result)
 {
     struct first_commit *first = step->arg;
+    const struct written_commit *commit = first->call->copy;
     if (result->code != ERR_BAD_VERSION) {
         end_commit(first, result->code, result->code == ERR_OK);
         return;
@@ -254,7 +258,7 @@ static void finish_check(struct call *step, const struct result *result)
     first->rest = first->origin->route.path;
     if (origin_is_moot(step->mount, first->origin) || !origin_came_late(&times))
         write_settled(first);
-    else if (first->ops[1].write.base.id) /* Another file needs all the bytes, which the next attempt has. */
+    else if (commit->base_zxid && !commit->is_bare) /* Another file needs all the bytes, which the next attempt has. */
         end_commit(first, ERR_BASE_CHANGED, false);
     else if (is_portable(first))
         follow_path(first);

@@ -6,6 +6,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 
 /* Avoids fuse_req_getgroups, which in libfuse 3.14 searches uninitialized memory. */
@@ -31,7 +32,7 @@ static struct node_stat as_staged(fuse_req_t req, const struct node_stat *stat)
 {
     struct node_stat staged = *stat;
     if (stat->kind == KIND_FILE)
-        files_show(mount_of(req), stat->id, fuse_req_ctx(req)->pid, &staged);
+        files_show(mount_of(req), stat->id, &staged);
     return staged;
 }
 
@@ -115,7 +116,6 @@ int access_allowed_remove(fuse_req_t req, const struct node_stat *parent, const 
 
 int access_of_flags(int flags)
 {
-    enum { OPENS_TO_EXECUTE = 040 }; /* the kernel's FMODE_EXEC */
     int mode = flags & O_ACCMODE;
     if (flags & OPENS_TO_EXECUTE)
         return X_OK;

@@ -11,6 +11,7 @@
 #include "fs/mount/base/mount.h"
 
 struct handle;
+struct visit;
 
 /* Gets an inode's attributes for a reply whose size no program sees. A removed file keeps its last attributes. The
  * kernel may cache them for *keep_s seconds if it gets the reply before the tree changes (cache.h). Pass NULL for
@@ -19,7 +20,8 @@ int lookup_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat
 /* Adds to such attributes what open files change. Returns true if the result is not the committed state. */
 bool attr_add_staged(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct stat *attr);
 /* Works like lookup_attr for a GETATTR, whose caller gets the size. `seeks` is the locked handle of an lseek(2), or
- * NULL. */
-int attr_for_caller(fuse_req_t req, fuse_ino_t ino, struct handle *seeks, struct stat *attr, double *keep_s);
+ * NULL. Returns ERR_BUSY if the visit has to wait. */
+int attr_for_caller(fuse_req_t req, fuse_ino_t ino, struct handle *seeks, struct visit *visit, struct stat *attr,
+                    double *keep_s);
 
 #endif

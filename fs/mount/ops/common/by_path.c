@@ -9,8 +9,8 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/files/file.h"
-#include "fs/mount/ops/common/caller.h"
 #include "fs/mount/ops/common/path_check.h"
+#include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
 
 /* A file that no lookup has found was created through the caller's descriptor, or is the mount's root. */
@@ -34,7 +34,7 @@ static bool came_by_path(fuse_req_t req, uint64_t id)
     const bool unseen = inode_stat(mount, id, &stat) == ERR_OK && (stat.kind == KIND_DIRECTORY || stat.special);
     if (!unseen && !files_is_open(mount->files, inode_of(mount, id)))
         return true;
-    return caller_follows_path(fuse_req_ctx(req)->pid);
+    return inquire_by_path(fuse_req_ctx(req)->pid) == ANSWER_YES;
 }
 
 static void end_change(fuse_req_t req, struct node_change *change, int code)

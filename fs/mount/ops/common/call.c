@@ -88,6 +88,8 @@ static void done(void *arg, const struct result *result)
         fuse_req_interrupt_func(call->req, NULL, NULL);
     if (call->submitted_ns)
         calls_wrote(call->mount->calls, clock_ns() - call->submitted_ns);
+    if (call->submitted_ns && result->zxid)
+        files_compare_clocks(call->mount, result->zxid, call->submitted_ns);
     bool again = waits_for_outcome(call) && result->code == ERR_OUTCOME_UNKNOWN;
     request_set_unique(call->unique);
     call->finish(call, result);

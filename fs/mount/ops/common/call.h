@@ -39,6 +39,8 @@ struct call {
     struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commits. */
     struct op_unlock unlock; /* The unlock that follows the commits. */
     struct waiter waiter;    /* The commits that the call waits for (ops/commit/commit.h). */
+    enum pages_fate pages;   /* What a RELEASE has to do about the kernel's pages. */
+    uint64_t began_ms;       /* When it first had to wait for a rewrite (ops/commit/visits.h), or 0. */
     struct alarm alarm;      /* Lets it go on in the thread of writeback.h. */
 
     uint64_t session;      /* Unless this is 0, the request is refused under any other session. */

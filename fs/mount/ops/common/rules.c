@@ -66,7 +66,7 @@ void mount_restore_pages(struct mount *mount, uint64_t id)
 {
     const fuse_ino_t ino = inode_of(mount, id);
     struct node_stat stat = {0};
-    const bool is_written = files_show(mount, ino, 0, &stat);
+    const bool is_written = files_show(mount, ino, &stat);
     pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), last_byte_of(mount, id, is_written));
 }
 

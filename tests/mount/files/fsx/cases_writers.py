@@ -327,11 +327,16 @@ def whole(scene, event):
 @case(5, 'two writers on {place} that each empty the file commit a whole version each', place=('one host', 'two hosts'))
 def rivals(scene, place):
     scene.plant('f')
+    second = Process()
     first, first_fd = scene.writing('f', b'a' * 20)
     scene.use('here' if place == 'one host' else 'relayed')
-    second, second_fd = scene.writing('f', b'b' * 5)
+    second.begin(os.open, scene.here('f'), REWRITE)
+    if place == 'two hosts':
+        second(os.write, second_fd := second.result(), b'b' * 5)
     first(os.write, first_fd, b'a' * 20)
     first(os.close, first_fd)
+    if place == 'one host':  # The second open has waited for the close.
+        second(os.write, second_fd := second.result(), b'b' * 5)
     scene.expect_committed('f', b'a' * 40)
     second(os.write, second_fd, b'b' * 5)
     second(os.close, second_fd)

@@ -1,4 +1,4 @@
-"""hosts.py [--forgets] [--token TOKEN] COUNT OBSERVER HOST... - checks rules 1 to 8 of pactfs-semantics(7) with model.py.
+"""hosts.py [--forgets] [--token TOKEN] COUNT OBSERVER HOST... - checks the rules of WRITING in pactfs-semantics(7) with model.py.
 
 OBSERVER and each HOST are one directory on different mounts with commit=1h. Two unrelated processes on each HOST make
 random calls, one at a time. After each call, the test reads all files on OBSERVER. The call's result and those files
@@ -92,28 +92,18 @@ class Steps:
         for world in self.play.worlds:
             others = world.foreign(self.who, file)
             require(not others or self.may_wait or world.files[file].creator)
-            require(len(others) < 2 and not any(buffer.overtaken for buffer in world.on_host(self.who, file)))
 
-    def _changes(self, file, empties):
-        """The rules do not say what a process rewrites once another one has emptied the file under it."""
-        if not (self.world.own(self.who, file) and self.world.own(self.who, file).empties()):
-            self._meets(file)
+    def _changes(self, file):
         for world in self.play.worlds:
-            own, others = world.own(self.who, file), world.foreign(self.who, file)
-            require(not (own and own.overtaken))
             require('overlap' not in WITHOUT or all(each.host() == self.who[0] for each in world.buffers if each.file == file))
-            if empties and world.files[file].creator:
-                require(not others and all(each.process == self.who for each in world.opened(file)))
-            if not empties and not own and any(other.empties() for other in others):
-                require(not any(each.emptied for each in world.opened(file, self.who)))
 
-    def _alone(self, file):
-        self._meets(file)
-        require(all(len(world.on_host(self.who, file)) < 2 for world in self.play.worlds))
+    def _looks(self, descriptor):
+        if not descriptor.writable():
+            self._meets(descriptor.file)
 
     def _removable(self, name):
         require(self.world.files[self._file(name)].creator in (None, self.who))
-        self._alone(self._file(name))
+        self._meets(self._file(name))
 
     def open(self, slot, name, flags):
         require((self.who, slot) not in self.world.descriptors)
@@ -122,7 +112,8 @@ class Steps:
             require(flags & O_ACCMODE != O_RDONLY)
             path = self._path(OPTIONS.token + name)
         elif flags & O_TRUNC:
-            self._changes(self._file(name), True)
+            require(self.may_wait or not self.world.foreign(self.who, self._file(name)))
+            self._changes(self._file(name))
         else:
             self._meets(self._file(name))
         result = self.play.fds[self.who, slot] = self._real(os.open, path, flags | O_CREAT * (name not in self.world.names), 0o644)
@@ -139,22 +130,22 @@ class Steps:
     def write(self, slot, tag, length, offset):
         descriptor = self._descriptor(slot)
         require(descriptor.writable() and not (descriptor.flags & (O_APPEND | O_SYNC) and length > UNSPLIT_BYTES))
-        self._changes(descriptor.file, False)
+        self._changes(descriptor.file)
         data = calls.pattern(tag, length)
         self._judge(self._real(os.pwrite, self._fd(slot), data, offset), World.write, slot, data, offset)
 
     def ftruncate(self, slot, size):
         require(self._descriptor(slot).writable())
-        self._changes(self._descriptor(slot).file, size == 0)
+        self._changes(self._descriptor(slot).file)
         self._judge(self._real(os.ftruncate, self._fd(slot), size), World.ftruncate, slot, size)
 
     def truncate(self, name, size):
-        self._alone(self._file(name))
-        self._changes(self._file(name), size == 0)
+        self._meets(self._file(name))
+        self._changes(self._file(name))
         self._judge(self._real(os.truncate, self._path(name), size), World.truncate, name, size)
 
     def fchmod(self, slot, mode):
-        self._alone(self._descriptor(slot).file)
+        self._meets(self._descriptor(slot).file)
         self._judge(self._real(os.fchmod, self._fd(slot), int(mode, 8)), World.fchmod, slot, int(mode, 8))
 
     def fsync(self, slot):
@@ -164,22 +155,25 @@ class Steps:
     def pread(self, slot, length, offset):
         descriptor = self._descriptor(slot, removed_too=True)
         require(descriptor.readable())
+        self._looks(descriptor)
         self._judge(self._real(os.pread, self._fd(slot), length, offset), World.pread, slot, length, offset)
 
     def read_on(self, slot, length):
         self.pread(slot, length, self._descriptor(slot, removed_too=True).position or 0)
 
     def sendfile(self, slot, length, offset):
-        require(self._descriptor(slot).readable())
-        self._alone(self._descriptor(slot).file)
+        """The copy of an old version can end early while another descriptor on the host empties the file."""
+        descriptor = self._descriptor(slot)
+        require(descriptor.readable())
+        require(descriptor.writable() or not any(world.foreign(self.who, descriptor.file) for world in self.play.worlds))
         self._judge(self._real(sendfile_once, self._fd(slot), length, offset), World.sendfile, slot, length, offset)
 
     def fstat(self, slot):
-        self._descriptor(slot, removed_too=True)
+        self._looks(self._descriptor(slot, removed_too=True))
         self._judge(self._real(size_of, self._fd(slot)), World.fstat, slot)
 
     def stat(self, name):
-        self._file(name)
+        self._meets(self._file(name))
         self._judge(self._real(size_of, self._path(name)), World.stat, name)
 
     def cat(self, name):
@@ -196,14 +190,14 @@ class Steps:
         return Steps(self.play, self.who, False, self.may_wait)
 
     def rename(self, name, target):
-        self._alone(self._file(name))
+        self._meets(self._file(name))
         if target in self.world.names:
             require(self._file(target) != self._file(name))
             self._removable(target)
         self._judge(self._real(os.rename, self._path(name), self._path(target)), World.rename, name, target)
 
     def link(self, name, target):
-        self._alone(self._file(name))
+        self._meets(self._file(name))
         require(target not in self.world.names)
         self._judge(self._real(os.link, self._path(name), self._path(target)), World.link, name, target)
 
@@ -238,7 +232,7 @@ class Steps:
             self.play.process('next holder')(calls.pass_lock, f'{self.play.observer}/lock', self.play.lock[1])
 
     def lock_and_unlock(self, slot):
-        self._alone(self._descriptor(slot).file)
+        self._meets(self._descriptor(slot).file)
         self._judge(self._real(lock_and_unlock, self._fd(slot)), World.lock_and_unlock, slot)
 
     def exit(self):
@@ -312,8 +306,8 @@ class Play:
         if not possible:
             raise Failure('the rules allow ' + ' or '.join(sorted({brief(expected) for _, expected in successors})))
 
-        if any(buffer.overtaken for world in possible for buffer in world.buffers):
-            calls.catch_up(*self.hosts)  # No call waits for the commit of the writes that a truncation has overtaken.
+        if len({len(world.buffers) + sum(file.commits for file in world.files) for world in possible}) > 1:
+            calls.catch_up(*self.hosts)  # No call waits for the commit of the writes that precede a truncation.
 
         def agrees():
             self.seen = calls.outcome(self.observe)

@@ -33,7 +33,7 @@ class File:
 
 @dataclass
 class Buffer:
-    """Uncommitted changes of one file on one host."""
+    """The uncommitted changes of one file on one host (rule 1)."""
     file: int
     writers: frozenset
     edits: tuple = ()
@@ -41,20 +41,15 @@ class Buffer:
     precedes: frozenset = frozenset()  # the new files that were created after these writes
     is_cut: bool = False  # It was emptied by ftruncate(2), which an unlock or a removal may commit.
     paged: bool = False  # A writer has copied the file through the kernel's pages, which all processes of the host share.
-    overtaken: bool = False  # Another process on the host has emptied the file since.
-    outdated: bool = False  # It is a bare truncation, and a later change has been committed. Either may count as the last.
+    by_open: bool = False  # An open has emptied or created the file.
+    is_read: bool = False  # Another process may have read it.
+    removes: bytes = None  # It is a bare truncation of this content.
 
     def empties(self):
         return self.edits[:1] == (EMPTY,)
 
     def has_data(self):
-        return any(data is not None for _, data in self.edits)
-
-    def may_show(self):
-        """Whether the descriptors of other processes on the host may see these edits.
-
-        A rewrite stays hidden unless it sets a size, as programs do before they map a file."""
-        return not self.empties() or self.paged or any(at and data is None for at, data in self.edits)
+        return self.removes is None and any(data is not None for _, data in self.edits)
 
     def host(self):
         return min(self.writers)[0]
@@ -65,19 +60,21 @@ class Descriptor:
     process: tuple
     file: int
     flags: int
-    versions: tuple  # the committed contents from the last read on, up to the present or to a replacement
+    versions: tuple  # the contents on its host from the last read on, up to the present or to a replacement
     replaced: bool = False
     used: bool = False  # Before its first read or fstat, a descriptor has no version to keep, and may take the newest.
     named: bool = False  # Its process has made a name, which may be a lock, since the last read.
     at_end: bool = False  # Its last read reached the end, so fstat may show the newest version, as pollers need.
     told: bool = False  # fstat has done so.
-    shown: bytes = None  # the content that the last read saw, if it had buffered writes
+    locked: bool = False  # Some process on its host has made a name or taken a lock since the last read.
     began: int = None  # where the last read began
     position: int = None  # where the last read ended
     read_start: bool = False
     ends: int = 0  # how many reads in a row have returned end-of-file
-    late_ends: int = 0  # those of them that came after the replacement
-    emptied: bool = False
+    silent: bool = False  # It has emptied the file, and has not written since.
+    overtaken: bool = False  # Another process has filled the file meanwhile.
+    creates: bool = False
+    renamed: bool = False  # It has created its file, and its process or a child has renamed something since.
     dirty: bool = False
     is_log: bool = False  # One of its writes has been committed.
 
@@ -89,7 +86,7 @@ class Descriptor:
 
     def continues(self, offset):
         """A shell seeks back into the block that it has read."""
-        return self.position is not None and self.began < offset <= self.position and not self.ends
+        return self.position is not None and (self.began < offset <= self.position or offset == self.position)
 
 
 @dataclass
@@ -113,7 +110,9 @@ class World:
             world.script, world.answers, world.untried = scripts.pop(), [], scripts
             for file in world.files:
                 file.commits = 0
-            yield world, method(world, *arguments)
+            result = method(world, *arguments)
+            world.note_versions()
+            yield world, result
 
     def one_of(self, *options):
         if len(self.answers) < len(self.script):
@@ -145,6 +144,12 @@ class World:
     def opened(self, file, process=None):
         return [each for each in self.descriptors.values() if each.file == file and process in (None, each.process)]
 
+    def newest(self, process, file):
+        return edited(self.files[file].content, [edit for buffer in self.on_host(process, file) for edit in buffer.edits])
+
+    def is_rewritten(self, process, file):
+        return any(buffer.empties() for buffer in self.on_host(process, file))
+
     def is_buffered(self, buffer):
         return any(each is buffer for each in self.buffers)
 
@@ -159,11 +164,7 @@ class World:
             return
         self.drop(buffer)
         file = self.files[buffer.file]
-        for older in self.on_host(min(buffer.writers), buffer.file):
-            if older.overtaken and not buffer.overtaken:
-                (self.commit if self.may() else self.drop)(older)
-        if not (buffer.outdated and self.may()):
-            self.change(buffer.file, buffer.edits, buffer.writers)
+        self.change(buffer.file, buffer.edits, buffer.writers)
         file.mode = buffer.mode or file.mode
         for descriptor in self.opened(buffer.file):
             if descriptor.process in buffer.writers and descriptor.dirty:
@@ -174,29 +175,31 @@ class World:
 
     def change(self, number, edits, writers):
         file = self.files[number]
-        was_empty = not file.content
+        before, host = file.content, min(writers)[0]
         file.content = edited(file.content, edits)
         file.commits += 1
         for buffer in self.buffers:
-            buffer.outdated |= buffer.file == number and buffer.edits == (EMPTY,) and not file.creator
+            if buffer.file == number and buffer.host() != host and buffer.removes is not None and edits:
+                self.yield_truncation(buffer, EMPTY not in edits and file.content != before and file.content.startswith(before))
         for descriptor in self.opened(number):
-            if descriptor.process in writers and descriptor.replaced and EMPTY not in edits and self.may():
-                # Another process has replaced the file since these writes, and a commit is no new write.
-                descriptor.versions = tuple(edited(version, edits) for version in descriptor.versions)
-            elif descriptor.process in writers or file.creator:
-                scan = descriptor.position, descriptor.shown
+            is_remote = descriptor.process[0] != host
+            descriptor.overtaken |= descriptor.silent and EMPTY in edits and is_remote
+            if descriptor.process in writers and descriptor.replaced and self.may():
                 self.move_on(descriptor)
-                if len(writers) > 1 and EMPTY not in edits:  # Rule 6 also covers a writer over whose bytes another one has written.
-                    descriptor.position, descriptor.shown = scan
-            elif EMPTY in edits:
-                # To fill an empty file is also to append to it. A process that has emptied the file sees an empty file too.
-                own = self.own(descriptor.process, number)
-                descriptor.used &= descriptor.replaced or not (was_empty or (own and own.edits == (EMPTY,)))
-                descriptor.replaced = True
-                if descriptor.shown:  # The version that a reader keeps has the buffered writes that the reader has seen.
-                    descriptor.versions += (descriptor.shown,)
-            if descriptor.process not in writers and not (descriptor.replaced and descriptor.used):
-                descriptor.versions += (file.content,)
+            elif self.is_rewritten(descriptor.process, number):
+                descriptor.versions += (file.content,) * (descriptor.replaced and EMPTY not in edits)
+            elif EMPTY in edits and is_remote:
+                self.replace(descriptor, before)
+
+    def yield_truncation(self, buffer, is_append):
+        """Rule 11: later appends become the whole content, and any other later commit stays as it is."""
+        if is_append and buffer.removes:
+            buffer.edits = EMPTY, (0, self.files[buffer.file].content[len(buffer.removes):])
+            return
+        self.end_version(buffer)
+        buffer.edits, buffer.removes, buffer.by_open = (), None, False
+        for descriptor in self.opened(buffer.file):
+            descriptor.overtaken |= descriptor.process in buffer.writers
 
     def commit_some(self, buffers):
         for buffer in buffers:
@@ -211,52 +214,44 @@ class World:
         """Rule 3, and rule 5 for everything that rule 3 does not name."""
         for descriptor in self.descriptors.values():
             descriptor.named |= descriptor.process == process
+            descriptor.locked |= descriptor.process[0] == process[0]
         for buffer in [each for each in self.buffers if each.host() == process[0]]:
-            is_visible = self.files[buffer.file].creator or (self.opened(buffer.file, process) and buffer.may_show())
-            if process in buffer.writers and buffer.has_data() and is_due(buffer):
+            is_covered = process in buffer.writers or not buffer.by_open
+            is_visible = self.files[buffer.file].creator or (self.opened(buffer.file, process) and buffer.paged)
+            if is_covered and buffer.has_data() and is_due(buffer):
                 self.commit(buffer)
-            elif is_visible or (process in buffer.writers and (buffer.edits != (EMPTY,) or buffer.is_cut)):
+            elif is_visible or (is_covered and (buffer.removes is None or buffer.is_cut)):
                 self.commit_some([buffer])
 
     # --- writers ---
 
     def buffer_for(self, process, file, empties):
-        """Two processes on a host change a file in the order of their calls, unless each writes a version of its own."""
-        own = self.own(process, file)
-        for other in self.foreign(process, file):
-            is_rival = other is not own and other.empties() and (empties or (own and own.empties()))
-            if other.overtaken or (is_rival and not (other.paged and not own and self.may())):
-                continue
-            how = self.one_of('commit', 'join', *['overtake'] * (empties and other is not own))
-            if how == 'commit':
-                self.commit(other)
-            elif how == 'join':
-                other.writers |= {process}
-            else:
-                other.overtaken = True
-        if not self.own(process, file):
+        """Rule 1. Changes in place that a kill of the rewriter must not undo may be committed first (rule 8)."""
+        self.commit_some([each for each in self.on_host(process, file)
+                          if empties and not each.empties() and (each.is_read or process not in each.writers)])
+        if not self.on_host(process, file):
             self.buffers.append(Buffer(file, frozenset({process})))
-        return self.own(process, file)
+        buffer, = self.on_host(process, file)
+        buffer.writers |= {process}
+        return buffer
 
     def edit(self, process, file, edit):
         buffer = self.buffer_for(process, file, edit == EMPTY)
-        if buffer.outdated and self.may():
-            buffer.edits = ()
         if edit == EMPTY:
-            self.keep_paged(buffer, process)
+            self.end_version(buffer)
             buffer.edits, buffer.precedes = (), frozenset()
             self.cut_writes(buffer)
-        buffer.edits, buffer.outdated = buffer.edits + (edit,), False
+        buffer.edits += (edit,)
+        buffer.removes = self.files[file].content if edit == EMPTY else None
         for descriptor in self.opened(file, process):
             self.move_on(descriptor)
         return buffer
 
-    def keep_paged(self, buffer, process):
-        """Rule 6: a rewrite that the pages have shown to the host is a version, which other processes may keep."""
-        for descriptor in self.opened(buffer.file) if buffer.paged and buffer.has_data() else ():
-            if descriptor.process != process and descriptor.process[0] == process[0] and not descriptor.replaced and self.may():
-                descriptor.versions = (edited(self.files[buffer.file].content, buffer.edits),)
-                descriptor.replaced = descriptor.used = True
+    def begin_write(self, descriptor):
+        """Rule 11: the first write may replace what another process has put into the file since the truncation."""
+        if descriptor.overtaken and self.may():
+            self.edit(descriptor.process, descriptor.file, EMPTY).by_open = True
+        descriptor.silent = descriptor.overtaken = False
 
     def cut_writes(self, buffer):
         """A write that a truncation has removed need not count as committed later (rule 8)."""
@@ -272,17 +267,17 @@ class World:
             if process in buffer.writers and buffer.has_data():
                 buffer.precedes |= {file}
         self.files.append(File(creator=process))
-        self.buffers.append(Buffer(file, frozenset({process})))
+        self.buffers.append(Buffer(file, frozenset({process}), by_open=True))
 
     def open(self, process, slot, name, flags):
-        if name not in self.names:
+        if creates := name not in self.names:
             self.create(process, name)
         elif flags & O_TRUNC:
-            self.edit(process, self.names[name], EMPTY)
+            self.edit(process, self.names[name], EMPTY).by_open = True
         else:
             self.meet_writers(process, self.names[name], flags & O_ACCMODE == O_RDONLY)
         file = self.names[name]
-        self.descriptors[process, slot] = Descriptor(process, file, flags, (self.files[file].content,), emptied=bool(flags & O_TRUNC))
+        self.descriptors[process, slot] = Descriptor(process, file, flags, (), silent=bool(flags & O_TRUNC), creates=creates)
         self.descriptors[process, slot].dirty = bool(flags & O_TRUNC) and self.may()
 
     def meet_writers(self, process, file, only_reads):
@@ -290,7 +285,7 @@ class World:
 
         A process that has writes of its own reads those, and need not wait."""
         for other in self.foreign(process, file):
-            if self.files[file].creator or process in other.writers or (only_reads and other.edits == (EMPTY,) and not other.is_cut):
+            if self.files[file].creator or process in other.writers or (only_reads and other.removes is not None and not other.is_cut):
                 continue
             if only_reads and other.has_data() and not other.paged and not self.own(process, file):
                 self.commit(other)
@@ -299,12 +294,9 @@ class World:
 
     def write(self, process, slot, data, offset):
         descriptor = self.descriptors[process, slot]
+        self.begin_write(descriptor)
         if descriptor.flags & O_APPEND:
-            buffer = self.buffer_for(process, descriptor.file, False)
-            if buffer.outdated and self.may():
-                buffer.edits = ()
-            buffer.outdated = False
-            offset = len(edited(self.files[descriptor.file].content, buffer.edits))
+            offset = len(self.newest(process, descriptor.file))
         buffer = self.edit(process, descriptor.file, (offset, data))
         descriptor.dirty = True
         if descriptor.flags & (O_APPEND | O_SYNC):
@@ -313,21 +305,15 @@ class World:
 
     def ftruncate(self, process, slot, size):
         descriptor = self.descriptors[process, slot]
+        self.begin_write(descriptor)
         self.edit(process, descriptor.file, (size, None)).is_cut = True
-        descriptor.emptied |= size == 0
         descriptor.dirty = descriptor.dirty or self.may()
 
     def truncate(self, process, name, size):
-        """truncate(2) is committed at once. It cuts the earlier writes, or follows them."""
-        file = self.names[name]
-        self.commit_some(self.on_host(process, file))
-        for buffer in self.on_host(process, file):
-            buffer.edits = (buffer.edits if size else ()) + ((size, None),)
-            buffer.outdated = False
-        for descriptor in self.opened(file, process):
-            self.move_on(descriptor)
-        if not self.files[file].creator:
-            self.change(file, ((size, None),), {process})
+        """truncate(2) commits the buffered writes, and then the new size."""
+        for buffer in self.on_host(process, self.names[name]):
+            self.commit(buffer)
+        self.commit(self.edit(process, self.names[name], (size, None)))
 
     def fchmod(self, process, slot, mode):
         """Rule 4: only a mode that gives no new access may go before the writes."""
@@ -345,8 +331,9 @@ class World:
 
     def fsync(self, process, slot):
         file = self.descriptors[process, slot].file
-        if not (self.own(process, file) and self.own(process, file).outdated):
-            self.commit_own(process, file)
+        for buffer in self.on_host(process, file):
+            if process in buffer.writers or self.descriptors[process, slot].writable():
+                self.commit(buffer)
         self.commit_some(self.on_host(process, file))
 
     def close(self, process, slot):
@@ -358,6 +345,8 @@ class World:
                 self.commit_own(process, descriptor.file)
             if file.creator:
                 self.commit_some(self.on_host(process, descriptor.file))
+        for other in self.opened(descriptor.file) if descriptor.writable() and not descriptor.silent else ():
+            other.overtaken |= other.silent and other.process != process
         del self.descriptors[process, slot]
 
     def exit(self, process):
@@ -368,13 +357,18 @@ class World:
                 self.close(process, slot)
 
     def kill(self, process):
-        """Rule 8: the writes are discarded, unless an earlier write of their descriptor has been committed."""
+        """Rule 8: the writes are discarded, unless an earlier write of their descriptor has been committed.
+
+        Changes in place stay if another process has read them, and a new file stays after a rename."""
         for buffer in [each for each in self.buffers if process in each.writers]:
             writers = [each for each in self.opened(buffer.file, process) if each.writable()]
             logs = [each.is_log for each in writers]
-            if any(logs) and (all(logs) or self.may()):
+            may_stay = any(logs) or buffer.is_read or any(each.renamed for each in writers)
+            if may_stay and (all(logs) or self.may()):
                 self.commit(buffer)
         for buffer in [each for each in self.buffers if process in each.writers]:
+            if buffer.empties():
+                self.end_version(buffer)
             self.drop(buffer)
             if self.files[buffer.file].creator:
                 self.remove(next(name for name, file in self.names.items() if file == buffer.file))
@@ -388,6 +382,7 @@ class World:
 
     def take_lock(self, process):
         for descriptor in self.descriptors.values():
+            descriptor.locked |= descriptor.process[0] == process[0]
             if descriptor.process == process:
                 self.move_on(descriptor)
 
@@ -425,6 +420,8 @@ class World:
         self.names[target] = self.names[name]
 
     def rename(self, process, name, target):
+        for descriptor in self.descriptors.values():
+            descriptor.renamed |= descriptor.creates and descriptor.process == process
         self.publish(process, name)
         if target in self.names:
             self.unlink(process, target)
@@ -433,55 +430,64 @@ class World:
     # --- readers ---
 
     def move_on(self, descriptor):
-        descriptor.versions, descriptor.replaced = (self.files[descriptor.file].content,), False
-        descriptor.position, descriptor.shown, descriptor.late_ends = None, None, 0
+        descriptor.versions, descriptor.replaced = (self.newest(descriptor.process, descriptor.file),), False
 
-    def seen_by(self, process, file, content, begins=False):
-        """Rule 1: a process sees its own writes. It sees those of its host in a new file, and may see others.
+    def note_versions(self):
+        """Rule 1: only a read-only descriptor keeps anything. To fill an empty file is also to append to it."""
+        for descriptor in self.descriptors.values():
+            newest = self.newest(descriptor.process, descriptor.file)
+            if descriptor.writable():
+                self.move_on(descriptor)
+            elif (not descriptor.replaced or b'' in descriptor.versions) and descriptor.versions[-1:] != (newest,):
+                descriptor.versions += (newest,)
 
-        Another process's rewrite must not show in the middle of a file, so it may show only to a call that begins anew."""
-        if buffer := self.own(process, file):
-            return content if buffer.outdated and self.may() else edited(content, buffer.edits)
-        for other in self.on_host(process, file):
-            if self.files[file].creator or ((begins or other.may_show()) and self.may()):
-                return edited(content, other.edits)
-        return content
+    def replace(self, descriptor, committed):
+        """The version that a reader keeps may lack buffered writes."""
+        descriptor.versions += (committed,) * (not descriptor.replaced)
+        descriptor.replaced = True
+
+    def end_version(self, buffer):
+        for descriptor in self.opened(buffer.file):
+            if descriptor.process[0] == buffer.host():
+                descriptor.used &= descriptor.replaced or not buffer.empties()
+                self.replace(descriptor, self.files[buffer.file].content)
+
+    def note_read(self, process, file):
+        for buffer in self.on_host(process, file):
+            buffer.is_read |= not buffer.empties() and not self.files[file].creator
 
     def may_move(self, descriptor):
         """Notes a use of the descriptor. Returns whether the rules allow either the kept version or the newest."""
         was_used, descriptor.used = descriptor.used, True
-        return not (was_used and descriptor.readable()) or descriptor.ends or descriptor.named or descriptor.told or self.own(
+        return not was_used or b'' in descriptor.versions or descriptor.ends or descriptor.named or descriptor.told or self.own(
             descriptor.process, descriptor.file)
 
     def version_for(self, descriptor, offset):
-        """Rule 6. After a change in place, only a read that continues the last one may still get the old bytes."""
+        """Rule 6. After a change in place, only a pass from offset 0 may still get the old bytes."""
         restarts = offset == 0 and descriptor.read_start
-        waits = descriptor.late_ends > 1 and offset == descriptor.position
-        may_move = self.may_move(descriptor)
-        if descriptor.replaced and (restarts or waits or (may_move and self.may())):
+        may_move = self.may_move(descriptor) or (descriptor.locked and not descriptor.continues(offset))
+        if descriptor.replaced and (restarts or (may_move and self.may())):
             self.move_on(descriptor)
-        if descriptor.replaced:
-            descriptor.versions = (self.one_of(*descriptor.versions),)
-        else:
-            first, last = descriptor.versions[0], descriptor.versions[-1]
-            if not (descriptor.continues(offset) and not last.startswith(first) and self.may()):
-                descriptor.versions = (last,)
+        kept = descriptor.versions
+        if not descriptor.replaced and not (descriptor.read_start and descriptor.continues(offset)):
+            kept = kept[-1:]
+            if offset == 0 and descriptor.position is None and not descriptor.writable():
+                kept += (self.files[descriptor.file].content,) * bool(self.foreign(descriptor.process, descriptor.file))
+        elif not descriptor.replaced and all(later.startswith(earlier) for earlier, later in zip(kept, kept[1:])):
+            kept = kept[-1:]
+        descriptor.versions = (self.one_of(*dict.fromkeys(kept)),)
         return descriptor.versions[0]
 
     def pread(self, process, slot, length, offset):
         descriptor = self.descriptors[process, slot]
         if descriptor.replaced and self.forgets and self.may():
             return ERROR
-        if descriptor.shown and descriptor.continues(offset) and self.may():
-            content = descriptor.shown
-        else:
-            begins = not descriptor.used or (offset == 0 and descriptor.read_start)
-            version = self.version_for(descriptor, offset)
-            content = self.seen_by(process, descriptor.file, version, begins)
-            descriptor.shown = None if content == version else content
+        if not self.own(process, descriptor.file):
+            self.note_read(process, descriptor.file)
+        content = self.version_for(descriptor, offset)
         data = content[offset:offset + length]
         descriptor.ends = 0 if data else descriptor.ends + 1
-        descriptor.late_ends = 0 if data or not descriptor.replaced else descriptor.late_ends + 1
+        descriptor.locked = False
         descriptor.began, descriptor.position = offset, offset + len(data)
         descriptor.read_start |= offset == 0
         descriptor.at_end, descriptor.named, descriptor.told = offset + length >= len(content), False, False
@@ -492,10 +498,7 @@ class World:
         descriptor = self.descriptors[process, slot]
         for buffer in self.on_host(process, descriptor.file):
             buffer.paged |= descriptor.writable() or process in buffer.writers
-        # The host has one set of pages. Once they may show another process's rewrite, the committed version is an old one.
-        is_rewritten = not self.own(process, descriptor.file) and any(
-            other.empties() and other.may_show() for other in self.foreign(process, descriptor.file))
-        if (descriptor.replaced or is_rewritten) and self.may():
+        if descriptor.replaced and self.may():
             return ERROR
         unnoticed = copy.copy(descriptor)
         if descriptor.replaced and offset == 0 and descriptor.read_start and self.may():
@@ -509,20 +512,19 @@ class World:
         descriptor = self.descriptors[process, slot]
         descriptor.told = descriptor.at_end
         may_move = self.may_move(descriptor)
-        content = self.files[descriptor.file].content
+        content = self.newest(process, descriptor.file)
         if descriptor.replaced and not (may_move and self.may()):
             content = self.one_of(*descriptor.versions)
         elif descriptor.replaced and self.may():
             self.move_on(descriptor)
-        return len(self.seen_by(process, descriptor.file, content))
+        return len(content)
 
     def stat(self, process, name):
-        """The kernel does not tell stat(2) from fstat(2), so a process may get the size of a version that it keeps."""
-        file = self.names[name]
-        kept = [version for each in self.opened(file, process) if each.replaced for version in each.versions]
-        return len(self.seen_by(process, file, self.one_of(self.files[file].content, *kept), begins=True))
+        return len(self.newest(process, self.names[name]))
 
     def cat(self, process, name):
+        """A child may make this call, and then counts as another reader than the writer."""
         file = self.names[name]
         self.meet_writers(process, file, True)
-        return self.seen_by(process, file, self.files[file].content)
+        self.note_read(process, file)
+        return self.newest(process, file)

@@ -10,7 +10,9 @@ import traceback
 # Each of these modules adds its cases to CASES.
 import cases_announcements
 import cases_losses
+import cases_processes
 import cases_readers
+import cases_sharing
 import cases_writers
 from cases import CASES, Scene
 from process import Failure, Process

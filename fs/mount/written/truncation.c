@@ -1,0 +1,126 @@
+/* Keeps a truncation with nothing written after it from removing what other hosts commit later.
+ *
+ * Such a truncation can stay uncommitted for hours, as in `quiet-job >log`. Later appends become the whole content.
+ * After any other later commit, the truncation lapses, because the tree does not say which bytes were written. */
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "fs/mount/written/pending.h"
+#include "fs/mount/written/plant.h"
+#include "fs/mount/written/reader.h"
+#include "proto/base/memory.h"
+
+void truncation_begin(struct pending_version *version, enum truncation_state state, int64_t wall_ns)
+{
+    pending_end_truncation(version);
+    if (!WRITTEN_BUG(TRUNCATION_COMES_LAST))
+        version->truncation = (struct truncation_place){state, data_ref(version->file->committed.data), wall_ns};
+}
+
+void rewrites_overtake(struct written_file *file, int32_t opener)
+{
+    struct descriptor *descriptor;
+    DL_FOREACH((file->writers ? file->descriptors : NULL), descriptor)
+    {
+        if (descriptor->bookmark->rewrite == REWRITE_SILENT && (!opener || descriptor->opener != opener))
+            descriptor->bookmark->rewrite = REWRITE_OVERTAKEN;
+    }
+}
+
+/* --- the stage --- */
+
+/* The writers count on an empty file, so their first write must not land in the content that stays. The buffer
+ * remains, so that other rewriters go on waiting for them. */
+static void lapse(struct written *written, struct pending_version *version)
+{
+    for (size_t i = 0; i < version->writer_count && data_size(version->truncation.removed); i++)
+        version->writers[i]->bookmark->rewrite = REWRITE_OVERTAKEN;
+    pending_clear(written, version);
+    version->mtime_ns = version->ctime_ns = 0;
+    version->by_open = false;
+}
+
+static void add_appends(struct written *written, struct pending_version *version)
+{
+    const struct committed *now = &version->file->committed;
+    const size_t shown = data_size(version->stage.view), from = data_size(version->truncation.removed) + shown;
+    if (data_size(now->data) <= from)
+        return;
+    const size_t len = data_size(now->data) - from;
+    void *bytes = mem_alloc(len);
+    pending_edit(written, version, (struct edit){EDIT_PUT, shown, {bytes, data_read(now->data, from, bytes, len)}});
+    version->mtime_ns = version->ctime_ns = now->mtime_ns;
+    free(bytes);
+}
+
+void truncation_restage(struct written *written, struct pending_version *version)
+{
+    if (version->truncation.state == TRUNCATION_LAPSED)
+        lapse(written, version);
+    else if (version->truncation.state == TRUNCATION_PLACED)
+        add_appends(written, version);
+}
+
+/* --- other commits --- */
+
+static bool is_appended(const struct data *before, const struct data *after)
+{
+    return !data_is_absent(before) && !data_is_absent(after) && data_size(after) > data_size(before) &&
+           content_same_start(before, after, data_size(before));
+}
+
+/* If the version is SENT, the commit may be its own. It then ends before the lapse has any effect. */
+static void follow_commit(struct pending_version *version, const struct data *before, bool replaced, bool is_first)
+{
+    struct truncation_place *place = &version->truncation;
+    const struct committed *now = &version->file->committed;
+    if (place->state == TRUNCATION_NONE || place->state == TRUNCATION_LAPSED)
+        return;
+    if (!is_first || (place->state == TRUNCATION_UNPLACED && now->wall_ns <= place->wall_ns))
+        truncation_begin(version, place->state, place->wall_ns);
+    else if (!replaced && data_size(place->removed) && is_appended(before, now->data))
+        place->state = TRUNCATION_PLACED;
+    else
+        place->state = TRUNCATION_LAPSED;
+}
+
+/* A truncation also removes the earlier versions of this host, and whatever is committed before those. */
+void truncations_follow(struct written *written, struct written_file *file, const struct data *before, bool replaced)
+{
+    struct pending_version *version = file->versions;
+    bool is_first = true;
+    if (replaced && !(version && pending_is_sealed(version) && pending_is_whole(version)))
+        rewrites_overtake(file, 0);
+    DL_FOREACH(file->versions, version)
+    {
+        follow_commit(version, before, replaced, is_first);
+        is_first &= !version->stage.open && !pending_appends(version);
+        if (version->state != PENDING_SENT)
+            truncation_restage(written, version);
+    }
+}
+
+void truncations_place(const struct pending_version *answered)
+{
+    struct pending_version *version;
+    DL_FOREACH(answered->file->versions, version)
+    {
+        if (version->truncation.state == TRUNCATION_UNPLACED && version->generation <= answered->sent_at)
+            version->truncation.state = TRUNCATION_PLACED;
+    }
+}
+
+/* A commit that rests on one exact content would lose every race against a busy appender. The removal of the head
+ * loses none, but would leave the earlier appends that an unplaced truncation has not seen. */
+void truncation_guard(const struct pending_version *version, struct written_commit *commit)
+{
+    const struct data *removed = version->truncation.removed;
+    const struct committed *base = &version->file->committed;
+    if (version->misses >= LIMIT_CUT_ATTEMPTS)
+        return;
+    commit->is_bare = true;
+    commit->base_zxid = base->mzxid;
+    if ((version->misses || version->stage.bytes) && !data_is_absent(removed) &&
+        data_head_mark(removed, data_size(removed), base->rewrites, commit->head_mark))
+        commit->head_size = data_size(removed);
+}
