@@ -140,7 +140,7 @@ static void sample_write(struct sample *sample, struct op_write *to)
     to->base.mzxid = number(sample);
     for (size_t i = 0; i < to->count; i++) {
         struct edit *edit = &sample->edits[sample->used_edits++];
-        edit->kind = (enum edit_kind)(EDIT_PUT + below(sample, EDIT_DROP));
+        edit->kind = (enum edit_kind)(EDIT_PUT + below(sample, EDIT_REMOVE_HEAD));
         edit->offset = number(sample);
         edit->data = sample_bytes(sample, 4 * KIB);
     }

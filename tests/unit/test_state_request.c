@@ -146,7 +146,7 @@ static void test_writes(void **unused)
     assert_int_equal(check(request), ERR_TOO_BIG);
     edits[0] = (struct edit){EDIT_TRUNCATE, LIMIT_FILE_BYTES, {NULL, 0}};
     assert_int_equal(check(request), ERR_OK);
-    edits[0].kind = (enum edit_kind)5;
+    edits[0].kind = (enum edit_kind)(EDIT_REMOVE_HEAD + 1);
     assert_int_equal(check(request), ERR_INVALID);
     edits[0] = (struct edit){.kind = EDIT_DROP};
     assert_int_equal(check(request), ERR_OK);

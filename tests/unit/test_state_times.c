@@ -1,5 +1,5 @@
-/* State version 14: the count of rewrites, the times that a writer gives, and an mtime that differs after each change.
- */
+/* State versions 14 and 15: the count of rewrites, the edits that spare other writers' bytes, the times that a writer
+ * gives, and an mtime that differs after each change. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -86,7 +86,8 @@ static uint32_t rewrites_after(struct story *story, struct edit edit)
 
 static void test_only_a_write_that_discards_content_counts(void **state)
 {
-    struct story *story = *state;
+    (void)state;
+    struct story *story = story_in(STATE_VERSION_REWRITES);
     assert_int_equal(rewrites_after(story, append), 0);
     assert_int_equal(rewrites_after(story, (struct edit){.kind = EDIT_PUT, .data = {"in its place", 12}}), 0);
     assert_int_equal(rewrites_after(story, (struct edit){.kind = EDIT_TRUNCATE, .offset = 1}), 0);
@@ -100,6 +101,62 @@ static void test_only_a_write_that_discards_content_counts(void **state)
     assert_int_equal(story_delete(story, "d/f"), ERR_OK);
     story_reload(story);
     assert_int_equal(story_stat(story, "link").rewrites, 3);
+    story_version(story, STATE_VERSION_EMPTY_REWRITES);
+    for (uint32_t expected = 4; expected <= 5; expected++) {
+        must_apply(story, write_of("link", &(struct edit){.kind = EDIT_TRUNCATE}, 0, 0));
+        assert_int_equal(story_stat(story, "link").rewrites, expected);
+    }
+    story_free(story);
+}
+
+/* --- edits that spare other writers' bytes --- */
+
+static struct data *content_of(const struct story *story)
+{
+    return node_data(state_node(story->state, story_stat(story, "d/f").id));
+}
+
+static void expect_content(const struct story *story, const char *expected, size_t len)
+{
+    char content[16];
+    assert_int_equal(data_read(content_of(story), 0, content, sizeof content), len);
+    assert_memory_equal(content, expected, len);
+}
+
+static void test_growth_changes_no_byte(void **state)
+{
+    (void)state;
+    struct story *story = story_in(STATE_VERSION_SPARING_EDITS - 1);
+    const struct edit longer = {.kind = EDIT_GROW, .offset = 7};
+    assert_int_equal(story_apply(story, write_of("d/f", &longer, 0, 0)), ERR_INVALID);
+    story_version(story, STATE_VERSION_SPARING_EDITS);
+    assert_int_equal(rewrites_after(story, (struct edit){.kind = EDIT_GROW, .offset = 2}), 0);
+    assert_int_equal(rewrites_after(story, longer), 0);
+    expect_content(story, "first\0\0", 7);
+    story_free(story);
+}
+
+static void test_a_head_is_removed_only_after_appends(void **state)
+{
+    struct story *story = *state;
+    uint8_t mark[HEAD_MARK_BYTES];
+    struct edit removal = {EDIT_REMOVE_HEAD, 4, {mark, sizeof mark}};
+    const struct edit rewrite[] = {{.kind = EDIT_TRUNCATE}, append}, patch = {EDIT_PUT, 0, {"M", 1}};
+    assert_int_equal(story_write(story, "d/f", "more"), ERR_OK);
+    assert_true(data_head_mark(content_of(story), 4, story_stat(story, "d/f").rewrites, mark));
+    for (size_t i = 0; i < 2; i++) {
+        must_apply(story, write_of("d/f", &rewrite[i], 0, 0));
+        assert_int_equal(story_apply(story, write_of("d/f", &removal, 0, 0)), ERR_BASE_CHANGED);
+    }
+    assert_true(data_head_mark(content_of(story), 4, story_stat(story, "d/f").rewrites, mark));
+    const uint32_t rewrites = rewrites_after(story, patch);
+    assert_int_equal(story_apply(story, write_of("d/f", &removal, 0, 0)), ERR_BASE_CHANGED);
+    assert_true(data_head_mark(content_of(story), 4, rewrites, mark));
+    must_apply(story, write_of("d/f", &append, 0, 0));
+    assert_int_equal(rewrites_after(story, removal), rewrites + 1);
+    expect_content(story, "more", 4);
+    removal.data.len--;
+    assert_int_equal(story_apply(story, write_of("d/f", &removal, 0, 0)), ERR_INVALID);
 }
 
 /* --- a writer's times --- */
@@ -279,7 +336,9 @@ static void test_the_version_before_has_none_of_this(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_only_a_write_that_discards_content_counts),
+        cmocka_unit_test(test_only_a_write_that_discards_content_counts),
+        cmocka_unit_test(test_growth_changes_no_byte),
+        TEST(test_a_head_is_removed_only_after_appends),
         TEST(test_a_write_stores_the_times_of_its_writer),
         TEST(test_a_ctime_survives_changes_of_attributes),
         cmocka_unit_test(test_a_writer_cannot_give_any_time),

@@ -84,13 +84,27 @@ static void follow_commit(struct pending_version *version, const struct data *be
         place->state = TRUNCATION_LAPSED;
 }
 
+/* A first write may replace a rewrite, but not what has been appended to that rewrite. */
+static void spare_appends(struct written_file *file, const struct data *before)
+{
+    struct descriptor *descriptor;
+    DL_FOREACH((file->writers ? file->descriptors : NULL), descriptor)
+    {
+        if (descriptor->bookmark->rewrite == REWRITE_OVERTAKEN && is_appended(before, file->committed.data))
+            descriptor->bookmark->rewrite = REWRITE_SILENT;
+    }
+}
+
 /* A truncation also removes the earlier versions of this host, and whatever is committed before those. */
 void truncations_follow(struct written *written, struct written_file *file, const struct data *before, bool replaced)
 {
     struct pending_version *version = file->versions;
     bool is_first = true;
-    if (replaced && !(version && pending_is_sealed(version) && pending_is_whole(version)))
+    const bool may_be_own = version && pending_is_sealed(version) && version->stage.open;
+    if (replaced && !(may_be_own && pending_is_whole(version)))
         rewrites_overtake(file, 0);
+    else if (!replaced && !may_be_own)
+        spare_appends(file, before);
     DL_FOREACH(file->versions, version)
     {
         follow_commit(version, before, replaced, is_first);

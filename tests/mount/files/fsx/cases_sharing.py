@@ -216,3 +216,14 @@ def overtaken(scene, place, age):
     writer(os.write, fd, b'short')
     writer(os.close, fd)
     scene.expect_committed('f', b'short')
+
+
+@case(11, 'the first write leaves the lines that {place} has appended after its own truncation', local=True, place=PLACES)
+def rotated(scene, place):
+    scene.plant('f')
+    writer, fd = scene.writing('f', None, REWRITE | O_APPEND)
+    scene.overwrite('f', b'', PLACES[place])
+    Process()(calls.put, scene.on(PLACES[place], 'f'), NEW, O_APPEND)
+    scene.catch_up()
+    writer(os.write, fd, b'own')
+    scene.expect_committed('f', NEW + b'own')
