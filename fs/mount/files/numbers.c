@@ -4,7 +4,7 @@
 
 #include "proto/base/memory.h"
 
-static bool is_closed(const struct handle *handle)
+static bool was_flushed(const struct handle *handle)
 {
     return written_descriptor_facts(handle->descriptor).user != USED_BY_OPENER;
 }
@@ -16,7 +16,7 @@ static bool may_be_mistaken(const struct handle *handle)
         return true;
     for (const struct handle *other = NULL; (other = handle_next(handle->file, other));)
         if (other != handle && !other->mode.writes && other->mode.opener == handle->mode.opener &&
-            (other->number != NO_NUMBER || !is_closed(other)))
+            (other->number != NO_NUMBER || !was_flushed(other)))
             return true;
     return false;
 }
@@ -71,7 +71,7 @@ static struct candidates find_candidates(const struct file *file, const struct f
             continue;
         found.list = mem_reserve(found.list, &found.room, found.count + 1, sizeof *found.list);
         found.list[found.count] =
-            (struct candidate){handle, 2 * place + (is_closed(handle) == (place < family->count)), found.count};
+            (struct candidate){handle, 2 * place + (was_flushed(handle) == (place < family->count)), found.count};
         found.count++;
     }
     if (found.count)

@@ -48,7 +48,7 @@ static bool is_silent_log(const struct descriptor *descriptor, int32_t killed)
 /* --- the verdict on a FLUSH. These functions change nothing but the flush. --- */
 
 /* The first question without an answer voids the verdict. */
-static enum answer ask(struct flush *flush, enum question question)
+static enum answer answer_to(struct flush *flush, enum question question)
 {
     if (flush->answers[question] == ANSWER_UNASKED && flush->open_question == ASK_NOTHING)
         flush->open_question = question;
@@ -74,12 +74,12 @@ static enum verdict judge_parting(const struct descriptor *descriptor, struct fl
     const int32_t closer = family_process(&flush->family);
     flush->writer = descriptor->writer;
     if (buffer && flush->writer > 0 && flush->writer != closer && !pending_has_author(buffer, closer) &&
-        ask(flush, ASK_WRITER_HOLDS) == ANSWER_YES)
+        answer_to(flush, ASK_WRITER_HOLDS) == ANSWER_YES)
         return CLOSE_HANDS_ON;
-    const enum answer heir = closer == descriptor->opener ? ask(flush, ASK_HEIR_HOLDS) : ANSWER_UNKNOWN;
+    const enum answer heir = closer == descriptor->opener ? answer_to(flush, ASK_HEIR_HOLDS) : ANSWER_UNKNOWN;
     if (buffer && buffer->state == PENDING_EMPTY && heir == ANSWER_YES)
         return CLOSE_HANDS_ON;
-    if (buffer && buffer->state == PENDING_EMPTY && ask(flush, ASK_SHARED) != ANSWER_NO)
+    if (buffer && buffer->state == PENDING_EMPTY && answer_to(flush, ASK_SHARED) != ANSWER_NO)
         return CLOSE_DEFERS;
     const bool is_sure = heir == ANSWER_NO && flush->answers[ASK_CLOSER_HOLDS] != ANSWER_UNKNOWN;
     return is_sure && !descriptor->file->paged ? CLOSE_FINISHES : CLOSE_COMMITS;
@@ -91,9 +91,9 @@ static enum verdict judge_close(const struct written *written, const struct desc
     const int32_t closer = family_process(&flush->family), opener = descriptor->opener;
     if (!descriptor->writes || (descriptor->bookmark->user == USED_BY_OPENER && opener && closer != opener))
         return CLOSE_GOES_ON;
-    if (ask(flush, ASK_KILLED) == ANSWER_YES)
+    if (answer_to(flush, ASK_KILLED) == ANSWER_YES)
         return survives_kill(written, descriptor, closer) ? judge_parting(descriptor, flush) : CLOSE_ABANDONS;
-    if (ask(flush, ASK_CLOSER_HOLDS) == ANSWER_YES)
+    if (answer_to(flush, ASK_CLOSER_HOLDS) == ANSWER_YES)
         return CLOSE_GOES_ON;
     if (descriptor->killed == opener && pending_is_doomed(pending_of(descriptor)))
         return CLOSE_ABANDONS;
@@ -105,11 +105,11 @@ static void ask_the_rest(const struct written *written, const struct descriptor 
 {
     const struct pending_version *buffer = pending_of(descriptor);
     if ((flush->unlocks && written->versions) || (buffer && pending_has_author(buffer, family_process(&flush->family))))
-        (void)ask(flush, ASK_KILLED);
+        (void)answer_to(flush, ASK_KILLED);
     if (verdict == CLOSE_GOES_ON && descriptor->writes && !descriptor->log_checks)
-        (void)ask(flush, ASK_STDERR);
+        (void)answer_to(flush, ASK_STDERR);
     if ((flush->unlocks || flush->is_locked) && written_has_foreign(written, NULL, &flush->family))
-        (void)ask(flush, ASK_FAMILY);
+        (void)answer_to(flush, ASK_FAMILY);
 }
 
 /* --- FLUSH --- */

@@ -2,12 +2,15 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <uthash.h>
 #include <utlist.h>
 
 #include "fs/mount/written/reader.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+
+/* The machine is pure, so a lack of memory ends it as it does in memory.h. */
+#define uthash_fatal(message) abort()
+#include <uthash.h>
 
 struct old_key {
     const struct written_file *file;

@@ -8,7 +8,7 @@
 
 /* --- locks. Processes that share a slot move each other on, because a lost update is worse than a mix. --- */
 
-static size_t slot_of(int32_t pid)
+static size_t locker_slot(int32_t pid)
 {
     return (uint32_t)pid % LIMIT_LOCKERS;
 }
@@ -17,12 +17,12 @@ static size_t slot_of(int32_t pid)
 void written_locked(struct written *written, const struct family *family, bool certain)
 {
     const int32_t pid = family_process(family);
-    struct locker *locker = &written->lockers[slot_of(pid)];
+    struct locker *locker = &written->lockers[locker_slot(pid)];
     struct descriptor *reader, *next;
     const struct pending_version *version;
     locker->named_at = written->locked_at = ++written->counter;
     for (unsigned i = 1; i < family->count; i++)
-        written->lockers[slot_of(family->pids[i])].named_at = written->counter;
+        written->lockers[locker_slot(family->pids[i])].named_at = written->counter;
     if (!certain)
         return;
     if (locker->holder != pid)
@@ -43,8 +43,8 @@ void written_locked(struct written *written, const struct family *family, bool c
 
 bool reader_has_named(const struct written *written, const struct descriptor *reader, const struct family *family)
 {
-    return written->lockers[slot_of(reader->opener)].named_at > reader->read_at ||
-           (family->count && written->lockers[slot_of(family->pids[0])].named_at > reader->read_at);
+    return written->lockers[locker_slot(reader->opener)].named_at > reader->read_at ||
+           (family->count && written->lockers[locker_slot(family->pids[0])].named_at > reader->read_at);
 }
 
 /* --- moving on --- */
@@ -66,7 +66,7 @@ static bool shows_own_writes(const struct descriptor *reader, const struct famil
 /* Returns whether a process that has inherited the reader has locked, or has written the file. */
 static bool heir_has_acted(const struct written *written, const struct descriptor *reader, int32_t pid)
 {
-    const struct locker *locker = &written->lockers[slot_of(pid)];
+    const struct locker *locker = &written->lockers[locker_slot(pid)];
     const uint64_t locked_at = locker->holder == pid ? locker->held_at : locker->displaced_at;
     return pid && pid != reader->opener && (reader->changed_by == pid || locked_at > reader->read_at);
 }
