@@ -250,9 +250,8 @@
 #define LIMIT_INHERITED_S   2u           /* the time to find the processes that inherited a lost lock */
 #define LIMIT_KEPT_TABLES   16u          /* processes of which /proc is kept open */
 #define LIMIT_KEPT_INFOS    16u          /* descriptors of each */
-#define LIMIT_LOOKED_FILES  32u /* descriptors that an ordinary close looks at: the lowest, and those from its own on  \
-                                 */
-#define LIMIT_LOOKED_HEIRS  64u /* descendants that a close looks at; with more, the RELEASE commits an empty file */
+#define LIMIT_LOOKED_FILES  32u          /* descriptors in a row that an ordinary close looks at (inquire_holds) */
+#define LIMIT_LOOKED_HEIRS  64u   /* descendants that a close looks at; with more, the RELEASE commits an empty file */
 #define LIMIT_LOCKERS       4096u /* processes of which the mount remembers when they last took a lock */
 #define LIMIT_FAMILY        128u  /* a process and the ancestors that the mount knows of it */
 #define LIMIT_AUTHORS       16u   /* processes that have written one buffer; with more, no kill drops the buffer */

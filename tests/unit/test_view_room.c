@@ -136,7 +136,7 @@ static void only_a_view_that_knows_rewrites_gets_them(void **state)
     struct story *story = story_new();
     struct subscriptions *subscriptions = subscriptions_new();
     struct viewer viewers[VIEWERS];
-    story_version(story, STATE_VERSION);
+    story_version(story, STATE_VERSION_REWRITES);
     story_make(story, "f", KIND_FILE);
     story_write(story, "f", "first");
     story_write(story, "f", "second");

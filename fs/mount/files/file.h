@@ -41,8 +41,7 @@ struct family family_of_thread(pid_t tid);
 /* Makes such a family that of the thread's process, with all ancestors. The caller holds the lock, which is released
  * while /proc is read. */
 void files_trace(struct mount *mount, struct family *family);
-/* Does so if the file has another process's version. A NULL file stands for all files. The caller keeps the file open.
- */
+/* Does so if the file has another process's version. NULL stands for all files. The caller keeps the file open. */
 void files_trace_foreign(struct mount *mount, const struct file *file, struct family *family);
 /* Returns a thread's visit. With commit=0 there is no rewrite to wait for. */
 struct visit files_visit(const struct mount *mount, pid_t tid, bool may_wait, uint64_t began_ms);

@@ -39,8 +39,7 @@ struct handle {
     _Atomic bool lock_lost; /* A lock was lost with its session, so all further writes and locks fail. */
     bool orphaned;          /* The file was removed, and its content was lost with a worker that was killed. */
 
-    int number; /* Under which number a process was last known to have it, or NO_NUMBER. The lock of file.h protects it.
-                 */
+    int number;           /* Its last known number in a process, or NO_NUMBER. The lock of file.h protects it. */
     pid_t writer;         /* The thread that wrote last, or 0. */
     struct author author; /* That thread's process, or else the opener. */
     /* The thread of the last write(2) or O_TRUNC. Once that call has ended, the kernel has invalidated its cached size

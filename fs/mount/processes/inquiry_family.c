@@ -19,8 +19,7 @@ struct parentage {
     uint64_t read_ms;
 };
 
-/* Callers share most of their ancestors, so a new caller usually costs one read of /proc. The pid is 0 if that fails.
- */
+/* Callers share most ancestors, so a new caller usually costs one read of /proc. The pid is 0 if that fails. */
 static struct parentage parentage_of(pid_t tid, uint64_t now_ms)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

@@ -49,8 +49,7 @@ const struct pending_version *pending_overwrite(const struct written_file *file,
     return is_done || pending_is_owned(buffer, family) ? NULL : buffer;
 }
 
-/* If O_TRUNC waited for the holder of a lock, `flock -n 9 9>file` would succeed after that holder instead of failing.
- */
+/* If O_TRUNC waited for a lock's holder, `flock -n 9 9>file` would succeed after that holder instead of failing. */
 static bool stops_truncation(const struct pending_version *buffer, const struct visit *visit)
 {
     for (size_t i = 0; i < buffer->writer_count; i++)
