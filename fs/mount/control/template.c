@@ -70,7 +70,7 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     slot->id = id;
     slot->tgid = tgid;
     slot->until_ms = clock_ms() + MOMENT_MS;
-    strcpy(slot->name, name);
+    memcpy(slot->name, name, strlen(name) + 1);
     pthread_mutex_unlock(&templates->lock);
 }
 

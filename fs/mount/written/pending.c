@@ -126,6 +126,7 @@ bool pending_is_dirty(const struct descriptor *descriptor)
     const struct pending_version *version;
     DL_FOREACH(descriptor->file->versions, version)
     {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): pending_end unlinks a version before it frees that version. */
         if (has_changes(version) && pending_has_writer(version, descriptor))
             return true;
     }
