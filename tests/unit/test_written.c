@@ -127,6 +127,23 @@ static void an_announcement_waits_for_the_writes_of_its_family(void **unused)
     assert_ended(world_announce(PARENT, (struct announcement){.named = {the_file->written}}), ERR_QUOTA);
 }
 
+static void an_announcement_gives_a_late_first_content_a_moment(void **unused)
+{
+    (void)unused;
+    world_make_unborn(the_file);
+    struct descriptor *fd = open_fd(PARENT, WRITE | CREATE);
+    world_pass(INTERVAL_MS, true);
+    world_answer(ERR_OK);
+    world_put(fd, PARENT, 0, "late");
+    const struct call *call = world_announce(STRANGER, (struct announcement){0});
+    assert_true(call->waits && !world.flight_count);
+    world_put(fd, PARENT, 4, " text");
+    world_pass(REWRITE_GRACE_MS, true);
+    world_answer(ERR_OK);
+    assert_ended(call, ERR_OK);
+    assert_committed("late text");
+}
+
 static void a_killed_writer_leaves_the_old_version(void **unused)
 {
     (void)unused;
@@ -449,6 +466,7 @@ int main(void)
         CASE(the_timer_commits_writes_and_new_files),
         CASE(a_write_that_is_due_follows_the_commit_in_flight),
         CASE(an_announcement_waits_for_the_writes_of_its_family),
+        CASE(an_announcement_gives_a_late_first_content_a_moment),
         CASE(a_killed_writer_leaves_the_old_version),
         CASE(a_kill_of_all_authors_drops_their_writes),
         CASE(a_bare_truncation_spares_appends_that_race_with_its_commit),

@@ -286,11 +286,16 @@ const struct program_text rewrite_text = {"rewrite", rewrite_steps, NULL};
 static int create_file(struct job *job)
 {
     begin_record(job);
+    record_of(job)->opened_us = job->cluster->now_us;
     return call_create(job->task, FILE_FD, job->name, OPEN_WRITE | (chance(job->cluster, 300) ? OPEN_READ : 0));
 }
 
+/* A second after its creation the file is committed empty, and rule 3 then lets any announcement commit a part. */
 static int write_all(struct job *job)
 {
+    const struct record *record = record_of(job);
+    if (!record->written && job->cluster->now_us - record->opened_us >= SECOND_US)
+        return ERR_BUSY;
     return has_more(job) ? job_repeat(job, write_piece(job)) : ERR_OK;
 }
 
