@@ -9,14 +9,18 @@ static bool was_flushed(const struct handle *handle)
     return written_descriptor_facts(handle->descriptor).user != USED_BY_OPENER;
 }
 
+static bool is_sibling(const struct handle *other, const struct handle *handle)
+{
+    return other != handle && !other->mode.writes && other->mode.opener == handle->mode.opener;
+}
+
 /* A program that reads a file again and again has its last handle until the RELEASE, and must not pay for that. */
 static bool may_be_mistaken(const struct handle *handle)
 {
     if (written_file_facts(handle->file->written).has_older)
         return true;
     for (const struct handle *other = NULL; (other = handle_next(handle->file, other));)
-        if (other != handle && !other->mode.writes && other->mode.opener == handle->mode.opener &&
-            (other->number != NO_NUMBER || !was_flushed(other)))
+        if (is_sibling(other, handle) && !was_flushed(other))
             return true;
     return false;
 }
@@ -25,6 +29,10 @@ void numbers_note(struct handle *handle, pid_t tid)
 {
     files_lock(handle->mount);
     const bool is_needed = may_be_mistaken(handle);
+    /* The new handle may have taken the number of one that was closed. */
+    for (struct handle *other = NULL; !is_needed && (other = handle_next(handle->file, other));)
+        if (is_sibling(other, handle))
+            other->number = NO_NUMBER;
     files_unlock(handle->mount);
     if (!is_needed)
         return;

@@ -242,13 +242,13 @@ static int first_from(struct fdtable *table, int fd)
     return fdtable_next(table);
 }
 
-/* /proc counts the reserved number, but does not list it. A table without gaps needs no listing, and neither does a
- * large table that looks as it did at the last open. */
+/* /proc counts the reserved number, but does not list it. A large table needs no listing if it has no gaps, or if it
+ * looks as it did at the last open. */
 int fdtable_reserved(struct fdtable *table, int *lowest)
 {
     const unsigned count = fdtable_count(table);
     *lowest = 0;
-    if (count && first_from(table, (int)count - 1) < 0)
+    if (count > LIMIT_LOOKED_FILES && first_from(table, (int)count - 1) < 0)
         return *lowest = (int)count - 1;
     if (table->reserved > (int)LIMIT_LOOKED_FILES && count && count == table->reserved_count &&
         first_from(table, table->reserved) != table->reserved)
