@@ -106,6 +106,11 @@ enum change_kind {
 
 /* One visible consequence of an entry. The changes of an entry are in order; names are NUL-terminated copies owned
  * by the list. */
+/* The bytes of a file from `from` up to, but not including, `to`. Both are 0 if there are none. */
+struct byte_span {
+    uint32_t from, to;
+};
+
 struct change {
     enum change_kind kind;
     enum node_kind node_kind;
@@ -114,6 +119,9 @@ struct change {
     uint64_t parent;    /* of the name; 0 for the root */
     uint64_t to_parent; /* RENAME; CREATE with `linked`: where the znode has its oldest name */
     uint64_t new_size;  /* bytes of data; DATA: after the write; a birth: before it */
+    /* DATA: the least span that has all written bytes, if the write consists of EDIT_PUT and perhaps a final
+     * EDIT_APPEND. Older replicas do not tell it. */
+    struct byte_span put;
     bool replaced, exchange;
     bool linked;        /* CREATE: the znode was there, by another name; DELETE: it lives on, by another name */
     bool hidden;        /* DELETE, in a view: the name has only gone out of sight, and the znode may come back */

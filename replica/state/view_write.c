@@ -357,7 +357,7 @@ static void put_name(struct writer *out, const char *name)
 
 /* Older mounts refuse an unknown kind, but ignore the last flag and a CHANGE_LOCK without a lock. CHANGE_CLOSE_WRITE is
  * therefore written as a CHANGE_LOCK with that flag. In a CHANGE_DELETE the flag means `hidden`, and in the other kinds
- * it means `stays_open`. */
+ * it means `stays_open`. A CHANGE_DATA has `put` in the place of `lock_session`, which they ignore too. */
 void view_write_change(struct view_bytes *to, const struct change *change)
 {
     struct writer out = begin_record(to, VIEW_CHANGE, 128 + 2 * LIMIT_NAME_BYTES);
@@ -378,7 +378,8 @@ void view_write_change(struct view_bytes *to, const struct change *change)
     put_u64(&out, change->new_size);
     put_u64(&out, change->unborn_of);
     put_u64(&out, change->lock);
-    put_u64(&out, change->lock_session);
+    put_u64(&out,
+            change->kind == CHANGE_DATA ? (uint64_t)change->put.to << 32 | change->put.from : change->lock_session);
     put_name(&out, change->name);
     put_name(&out, change->to_name);
     end_record(to, &out);

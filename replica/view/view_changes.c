@@ -25,7 +25,11 @@ int view_take_change(struct reader *in, struct changes *changes)
     change->new_size = get_u64(in);
     change->unborn_of = get_u64(in);
     change->lock = get_u64(in);
-    change->lock_session = get_u64(in);
+    const uint64_t detail = get_u64(in);
+    if (change->kind == CHANGE_DATA)
+        change->put = (struct byte_span){(uint32_t)detail, (uint32_t)(detail >> 32)};
+    else
+        change->lock_session = detail;
     change->name = get_name(in);
     char *to_name = get_name(in);
     if (bits >> 6 & 1)

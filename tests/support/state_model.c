@@ -89,6 +89,17 @@ static bool gives_times(const struct request *request)
     return request->kind == OP_SET_ATTR && request->set_attr.ctime_ns != 0;
 }
 
+static bool has_sparing_edit(const struct request *request)
+{
+    for (size_t i = 0; request->kind == OP_MULTI && i < request->multi.count; i++)
+        if (has_sparing_edit(&request->multi.ops[i]))
+            return true;
+    for (size_t i = 0; request->kind == OP_WRITE && i < request->write.count; i++)
+        if (request->write.edits[i].kind >= EDIT_GROW)
+            return true;
+    return false;
+}
+
 static int check_form(const struct model *model, const struct request *request)
 {
     uint32_t failed;
@@ -109,7 +120,7 @@ static int carry_out(struct model *model, const struct entry *entry, struct resu
         links |= multi->ops[i].kind == OP_LINK;
     if ((links && model->version < 6) || (is_of_seven(request) && model->version < 7))
         return ERR_INVALID;
-    if (gives_times(request) && model->version < 14)
+    if ((gives_times(request) && model->version < 14) || (has_sparing_edit(request) && model->version < 15))
         return ERR_INVALID;
     for (uint32_t i = 0; code != ERR_OK && request->kind == OP_MULTI && check_form(model, &multi->ops[i]) == ERR_OK;)
         result->failed = ++i;

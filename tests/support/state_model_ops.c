@@ -173,7 +173,14 @@ static struct bytes edited(struct model *model, struct bytes from, const struct 
     *code = ERR_OK;
     for (size_t i = 0; i < op->count && *code == ERR_OK; i++) {
         const struct edit *edit = &op->edits[i];
-        bool cuts = edit->kind == EDIT_TRUNCATE || edit->kind == EDIT_DROP;
+        if (edit->kind == EDIT_REMOVE_HEAD) {
+            size -= (size_t)edit->offset;
+            memmove(bytes, bytes + edit->offset, size);
+            memset(bytes + size, 0, (size_t)edit->offset);
+        }
+        if (edit->kind == EDIT_REMOVE_HEAD || (edit->kind == EDIT_GROW && edit->offset <= size))
+            continue;
+        bool cuts = edit->kind == EDIT_TRUNCATE || edit->kind == EDIT_DROP || edit->kind == EDIT_GROW;
         size_t at = edit->kind == EDIT_APPEND ? size : edit->kind == EDIT_DROP ? 0 : (size_t)edit->offset;
         size_t end = cuts ? at : at + edit->data.len;
         if (end > file_size_max(model->version))
@@ -210,10 +217,21 @@ static void set_written_times(struct model *model, struct model_node *node, cons
 
 static void count_rewrite(const struct model *model, struct model_node *node, const struct op_write *op)
 {
-    bool is_emptied = false;
+    bool is_emptied = op->edits->kind == EDIT_REMOVE_HEAD;
     for (size_t i = 0; i < op->count; i++)
         is_emptied |= op->edits[i].kind == EDIT_TRUNCATE ? op->edits[i].offset == 0 : op->edits[i].kind == EDIT_DROP;
     node->s.rewrites += is_emptied && model->version >= (node->data.len > 0 ? 14 : 15);
+}
+
+static bool has_head(struct model *model, struct model_node *node, const struct edit *removal)
+{
+    uint8_t mark[HEAD_MARK_BYTES];
+    if (removal->offset > node->data.len || model_may(model, node, 1) != ERR_OK)
+        return false;
+    struct data *head = data_append(NULL, (struct bytes){node->data.at, (size_t)removal->offset});
+    const bool is_marked = data_head_mark(head, removal->offset, node->s.rewrites, mark);
+    data_unref(head);
+    return is_marked && memcmp(mark, removal->data.at, sizeof mark) == 0;
 }
 
 int model_write(struct model *model, const struct op_write *op, struct result *result)
@@ -226,6 +244,8 @@ int model_write(struct model *model, const struct op_write *op, struct result *r
         return ERR_BAD_VERSION;
     if (node->s.kind == KIND_SYMLINK)
         return ERR_INVALID;
+    if (op->count > 0 && op->edits->kind == EDIT_REMOVE_HEAD && !has_head(model, node, op->edits))
+        return ERR_BASE_CHANGED;
     struct bytes data = edited(model, node->data, op, &code);
     if (code != ERR_OK)
         return code;

@@ -156,6 +156,29 @@ static int64_t some_time(struct workload *workload, const struct state *state)
     return workload->stamp_ns + offsets_ns[workload_random(workload, sizeof offsets_ns / sizeof *offsets_ns)];
 }
 
+/* A mark of another count of rewrites must be refused. */
+static void make_head_removal(struct workload *workload, const struct node *node, struct work *work, struct edit *edit)
+{
+    uint8_t mark[HEAD_MARK_BYTES];
+    struct node_stat stat;
+    node_stat(node, &stat);
+    const uint64_t size = workload_random(workload, data_size(node_data(node)) + 1);
+    if (data_head_mark(node_data(node), size, stat.rewrites + chance(workload, 20), mark))
+        *edit = (struct edit){EDIT_REMOVE_HEAD, size, keep(work, (const char *)mark, sizeof mark)};
+}
+
+static void vary_first_edit(struct workload *workload, const struct state *state, struct work *work,
+                            const struct op_write *op, struct edit *edit)
+{
+    int code;
+    if (op->count == 0 || state_version(state) < STATE_VERSION_SPARING_EDITS || chance(workload, 80))
+        return;
+    const struct node *node = state_find(state, op->at, &code);
+    *edit = (struct edit){.kind = EDIT_GROW, .offset = edit->offset};
+    if (node != NULL && chance(workload, 50))
+        make_head_removal(workload, node, work, edit);
+}
+
 static void make_write(struct workload *workload, const struct state *state, struct op_write *op, struct edit *edits)
 {
     op->mtime_ns = some_time(workload, state);
@@ -277,6 +300,7 @@ void workload_simple(struct workload *workload, const struct state *state, struc
     case OP_WRITE:
         request->write.at = at;
         make_write(workload, state, &request->write, edits);
+        vary_first_edit(workload, state, work, &request->write, edits);
         break;
     case OP_SET_ATTR:
         request->set_attr.at = at;

@@ -60,6 +60,9 @@ void world_edit_tree(struct file *file, const struct edit *edits, size_t count)
     struct data *data;
     file->tree.rewrites +=
         count && (edits->kind == EDIT_REMOVE_HEAD || (edits->kind == EDIT_TRUNCATE && !edits->offset));
+    file->tree.put = (struct byte_span){0};
+    if (count == 1 && edits->kind == EDIT_PUT)
+        file->tree.put = (struct byte_span){(uint32_t)edits->offset, (uint32_t)(edits->offset + edits->data.len)};
     file->tree.mzxid += count > 0;
     file->tree.wall_ns = (int64_t)++machine->now_ms;
     assert_int_equal(data_edit(file->tree.data, edits, count, &data), ERR_OK);

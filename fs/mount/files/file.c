@@ -192,15 +192,16 @@ static struct committed dated_file(const struct files *files, const struct state
     return now;
 }
 
-/* The leader has stamped the request during its round trip. If equal clocks fit that, the clocks are trusted. */
+/* The leader has stamped the request during its round trip. If equal clocks fit that, the clocks are trusted.
+ * Otherwise the lower bound counts, because a commit that seems later than it was is never removed. */
 void files_compare_clocks(struct mount *mount, uint64_t zxid, uint64_t submitted_ns)
 {
     const struct state *state = client_lock(mount->client);
     const int64_t least_ns = time_plus(state_stamp_ns(state), -clock_wall_ns());
     const int64_t most_ns = time_plus(least_ns, (int64_t)(clock_ns() - submitted_ns));
     const int64_t known_ns = least_ns <= 0 && most_ns >= 0 ? 0 : mount->files->leader_ahead_ns;
-    if (zxid == state_zxid(state))
-        mount->files->leader_ahead_ns = known_ns < least_ns ? least_ns : known_ns > most_ns ? most_ns : known_ns;
+    if (!zxid || zxid == state_zxid(state))
+        mount->files->leader_ahead_ns = known_ns < least_ns || known_ns > most_ns ? least_ns : known_ns;
     client_unlock(mount->client);
 }
 
@@ -227,16 +228,24 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
     return file;
 }
 
-static void follow_file(struct mount *mount, const struct state *state, struct file *file, bool lost)
+static void follow_file(struct mount *mount, const struct state *state, struct file *file, bool lost,
+                        struct byte_span put)
 {
     const struct committed missing = {.state = lost ? FILE_LOST : FILE_REMOVED};
-    if (file)
-        set_committed(mount->files, file, dated_file(mount->files, state, file->id, missing));
+    if (!file)
+        return;
+    struct committed now = dated_file(mount->files, state, file->id, missing);
+    now.put = put;
+    set_committed(mount->files, file, now);
 }
 
 void files_changed(struct mount *mount, const struct changes *changes)
 {
     const struct state *state = client_lock(mount->client);
+    const int64_t least_ns =
+        time_plus(state_stamp_ns(state), -clock_wall_ns()); /* No entry arrives before its stamp. */
+    if (least_ns > mount->files->leader_ahead_ns)
+        mount->files->leader_ahead_ns = least_ns;
     files_lock(mount);
     for (size_t i = 0; changes && mount->files->table && i < changes->count; i++) {
         const struct change *change = &changes->list[i];
@@ -244,11 +253,11 @@ void files_changed(struct mount *mount, const struct changes *changes)
             continue;
         const bool lost =
             change->kind == CHANGE_DELETE && change->unborn && changes_have(changes, CHANGE_SESSION_CLOSE);
-        follow_file(mount, state, files_find(mount, inode_of(mount, change->id)), lost);
-        follow_file(mount, state, files_find(mount, control_ino(CONTROL_DATA, change->id)), false);
+        follow_file(mount, state, files_find(mount, inode_of(mount, change->id)), lost, change->put);
+        follow_file(mount, state, files_find(mount, control_ino(CONTROL_DATA, change->id)), false, change->put);
     }
     for (struct file *file = changes ? NULL : mount->files->table; file; file = file->hh.next)
-        follow_file(mount, state, file, false);
+        follow_file(mount, state, file, false, (struct byte_span){0});
     files_unlock(mount);
     client_unlock(mount->client);
 }
@@ -265,7 +274,7 @@ bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **
         HASH_DEL(files->table, file);
         file->ino = file->id = id;
         HASH_ADD(hh, files->table, ino, sizeof file->ino, file);
-        follow_file(mount, state, file, false);
+        follow_file(mount, state, file, false, (struct byte_span){0});
     }
     files_unlock(mount);
     client_unlock(mount->client);

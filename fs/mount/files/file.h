@@ -66,7 +66,8 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
 /* Applies the changes of an entry, or a new tree (`changes` NULL). The client thread calls it inside the gate. */
 void files_changed(struct mount *mount, const struct changes *changes);
 /* Compares the leader's clock with this host's. The client thread calls it with the zxid of a request that it has just
- * applied, and with the clock_ns of that request's submission. */
+ * applied, and with the clock_ns of that request's submission.
+ * With `zxid` 0, the last entry counts, which must be younger than `submitted_ns`. */
 void files_compare_clocks(struct mount *mount, uint64_t zxid, uint64_t submitted_ns);
 /* Turns an unnamed file into the znode `id`. *last is its data so far (a reference for the caller). Returns false if
  * the file is no longer open. */

@@ -334,6 +334,7 @@ static void own_tree(struct mount *mount)
 int mount_start(const struct mount_options *options, struct mount **mount, char *text, size_t text_len)
 {
     struct serving *serving = mem_new(sizeof *serving);
+    const uint64_t began_ns = clock_ns();
     serving->options = options;
     serving->device = options->device;
     serving->in_use = options->in_use;
@@ -354,6 +355,8 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
         code = holders_start(serving->mount.holders);
     if (code == ERR_OK)
         code = first_tree_find_root(serving, text, text_len);
+    if (code == ERR_OK && !left && !atomic_load(&serving->mount.cached_ns) && atomic_load(&serving->mount.own_session))
+        files_compare_clocks(&serving->mount, 0, began_ns); /* The new session is an entry. */
     if (code == ERR_OK && left)
         take_over(&serving->mount, session);
     if (code == ERR_OK && !serving->early)

@@ -94,6 +94,7 @@ enum truncation_state {
     TRUNCATION_NONE,     /* The version is no bare truncation. */
     TRUNCATION_UNPLACED, /* The tree may still lack earlier commits, so the clocks say which commits are later. */
     TRUNCATION_PLACED,   /* Each commit that arrives is later. */
+    TRUNCATION_PATCHED,  /* A later commit has written in place, so more than the head of the file has to go. */
     TRUNCATION_LAPSED,   /* A later commit has left nothing that the truncation may remove. */
 };
 
@@ -101,6 +102,7 @@ struct truncation_place {
     enum truncation_state state;
     struct data *removed; /* The content that it removes. The reference is owned. */
     int64_t wall_ns;
+    struct data *spared; /* What the later commits would have made of an empty file. The reference is owned. */
 };
 
 struct awaiting {

@@ -213,6 +213,7 @@ void pending_edit(struct written *written, struct pending_version *version, stru
 void pending_end_truncation(struct pending_version *version)
 {
     data_unref(version->truncation.removed);
+    data_unref(version->truncation.spared);
     version->truncation = (struct truncation_place){0};
 }
 

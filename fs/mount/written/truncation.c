@@ -1,7 +1,7 @@
 /* Keeps a truncation with nothing written after it from removing what other hosts commit later.
  *
- * Such a truncation can stay uncommitted for hours, as in `quiet-job >log`. Later appends become the whole content.
- * After any other later commit, the truncation lapses, because the tree does not say which bytes were written. */
+ * Such a truncation can stay uncommitted for hours, as in `quiet-job >log`. Later appends and writes in place are
+ * repeated on the empty file. After any other later commit, the truncation lapses. */
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -14,7 +14,7 @@ void truncation_begin(struct pending_version *version, enum truncation_state sta
 {
     pending_end_truncation(version);
     if (!WRITTEN_BUG(TRUNCATION_COMES_LAST))
-        version->truncation = (struct truncation_place){state, data_ref(version->file->committed.data), wall_ns};
+        version->truncation = (struct truncation_place){state, data_ref(version->file->committed.data), wall_ns, NULL};
 }
 
 void rewrites_overtake(struct written_file *file, int32_t opener)
@@ -40,25 +40,27 @@ static void lapse(struct written *written, struct pending_version *version)
     version->by_open = false;
 }
 
-static void add_appends(struct written *written, struct pending_version *version)
+static void stage_spared(struct written *written, struct pending_version *version)
 {
-    const struct committed *now = &version->file->committed;
-    const size_t shown = data_size(version->stage.view), from = data_size(version->truncation.removed) + shown;
-    if (data_size(now->data) <= from)
+    const struct truncation_place *place = &version->truncation;
+    const size_t from = place->state == TRUNCATION_PLACED ? data_size(version->stage.view) : 0;
+    if (data_size(place->spared) <= from)
         return;
-    const size_t len = data_size(now->data) - from;
+    const size_t len = data_size(place->spared) - from;
     void *bytes = mem_alloc(len);
-    pending_edit(written, version, (struct edit){EDIT_PUT, shown, {bytes, data_read(now->data, from, bytes, len)}});
-    version->mtime_ns = version->ctime_ns = now->mtime_ns;
+    pending_edit(written, version, (struct edit){EDIT_PUT, from, {bytes, data_read(place->spared, from, bytes, len)}});
+    version->mtime_ns = version->ctime_ns = version->file->committed.mtime_ns;
     free(bytes);
 }
 
+/* A truncation that loses each race against a writer in place gives up, and so removes none of those writes. */
 void truncation_restage(struct written *written, struct pending_version *version)
 {
-    if (version->truncation.state == TRUNCATION_LAPSED)
+    const enum truncation_state state = version->truncation.state;
+    if (state == TRUNCATION_LAPSED || (state == TRUNCATION_PATCHED && version->misses >= LIMIT_CUT_ATTEMPTS))
         lapse(written, version);
-    else if (version->truncation.state == TRUNCATION_PLACED)
-        add_appends(written, version);
+    else
+        stage_spared(written, version);
 }
 
 /* --- other commits --- */
@@ -67,6 +69,28 @@ static bool is_appended(const struct data *before, const struct data *after)
 {
     return !data_is_absent(before) && !data_is_absent(after) && data_size(after) > data_size(before) &&
            content_same_start(before, after, data_size(before));
+}
+
+/* Repeats a later commit on the spared content, and returns the next state. A writer that begins at the end of the
+ * file has looked for that end, so its write counts as an append. */
+static enum truncation_state spare_commit(struct truncation_place *place, const struct data *before,
+                                          const struct committed *now)
+{
+    const bool is_put = now->put.from < now->put.to && now->put.from != data_size(before);
+    const size_t from = is_put ? now->put.from : data_size(before), to = is_put ? now->put.to : data_size(now->data);
+    if (is_put ? data_is_absent(now->data) || to > data_size(now->data) : !is_appended(before, now->data))
+        return TRUNCATION_LAPSED;
+    void *bytes = mem_alloc(to - from);
+    struct data *spared;
+    const struct edit edit = {
+        is_put ? EDIT_PUT : EDIT_APPEND, from, {bytes, data_read(now->data, from, bytes, to - from)}};
+    const int code = data_edit(place->spared, &edit, 1, &spared);
+    free(bytes);
+    if (code != ERR_OK)
+        return TRUNCATION_LAPSED;
+    data_unref(place->spared);
+    place->spared = spared;
+    return is_put || place->state == TRUNCATION_PATCHED ? TRUNCATION_PATCHED : TRUNCATION_PLACED;
 }
 
 /* If the version is SENT, the commit may be its own. It then ends before the lapse has any effect. */
@@ -78,8 +102,8 @@ static void follow_commit(struct pending_version *version, const struct data *be
         return;
     if (!is_first || (place->state == TRUNCATION_UNPLACED && now->wall_ns <= place->wall_ns))
         truncation_begin(version, place->state, place->wall_ns);
-    else if (!replaced && data_size(place->removed) && is_appended(before, now->data))
-        place->state = TRUNCATION_PLACED;
+    else if (!replaced && data_size(place->removed))
+        place->state = spare_commit(place, before, now);
     else
         place->state = TRUNCATION_LAPSED;
 }
@@ -134,7 +158,7 @@ void truncation_guard(const struct pending_version *version, struct written_comm
         return;
     commit->is_bare = true;
     commit->base_zxid = base->mzxid;
-    if ((version->misses || version->stage.bytes) && !data_is_absent(removed) &&
-        data_head_mark(removed, data_size(removed), base->rewrites, commit->head_mark))
+    if (version->truncation.state != TRUNCATION_PATCHED && (version->misses || version->stage.bytes) &&
+        !data_is_absent(removed) && data_head_mark(removed, data_size(removed), base->rewrites, commit->head_mark))
         commit->head_size = data_size(removed);
 }

@@ -39,10 +39,11 @@ struct committed {
     enum file_state state;
     struct data *data;
     int64_t mtime_ns;
-    uint32_t rewrites; /* node_stat.rewrites */
-    bool counted;      /* False if the replicas are too old to count rewrites. */
-    uint64_t mzxid;    /* node_stat.mzxid */
-    int64_t wall_ns;   /* About when the content was committed, on the clock of actor.wall_ns. */
+    uint32_t rewrites;    /* node_stat.rewrites */
+    bool counted;         /* False if the replicas are too old to count rewrites. */
+    uint64_t mzxid;       /* node_stat.mzxid */
+    int64_t wall_ns;      /* About when the content was committed, on the clock of actor.wall_ns. */
+    struct byte_span put; /* change.put of that commit, if the caller knows it. */
 };
 
 /* Returns the znode as a tree has it, with its ctime as `wall_ns`. If the tree lacks it, the result is `missing`. */

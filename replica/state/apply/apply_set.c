@@ -1,4 +1,5 @@
 /* apply_set.c - what changes one znode in its place: data, attributes, xattrs, policy, quota; and OP_CHECK. */
+#include "proto/base/number.h"
 #include "replica/state/internal.h"
 
 /* `perm`: what a client needs for it. */
@@ -54,6 +55,21 @@ static bool discards_data(const struct op_write *op)
     return op->base.id != 0;
 }
 
+static struct byte_span span_of_puts(const struct op_write *op, size_t new_size)
+{
+    struct byte_span span = {0};
+    for (const struct edit *edit = op->edits; edit < op->edits + op->count; edit++) {
+        if (edit->kind == EDIT_APPEND && span.to > 0 && edit + 1 == op->edits + op->count)
+            return (struct byte_span){span.from, (uint32_t)new_size};
+        if (edit->kind != EDIT_PUT)
+            return (struct byte_span){0};
+        if (edit->data.len > 0)
+            span = (struct byte_span){(uint32_t)number_min(span.to ? span.from : UINT32_MAX, edit->offset),
+                                      (uint32_t)number_max(span.to, edit->offset + edit->data.len)};
+    }
+    return span;
+}
+
 static void set_data(struct apply *apply, struct node *node, struct data *data, const struct op_write *op)
 {
     const bool dropped = op->edits[op->count - 1].kind == EDIT_DROP;
@@ -72,7 +88,9 @@ static void set_data(struct apply *apply, struct node *node, struct data *data, 
     if (directory)
         node_directory(node)->attr.data_mtime_ns = apply->now_ns;
     tree_account(apply->state, directory ? node : node->parent, growth, 0);
-    changes_add(apply->changes, CHANGE_DATA, node);
+    struct change *change = changes_add(apply->changes, CHANGE_DATA, node);
+    if (change != NULL)
+        change->put = span_of_puts(op, data_size(node->attr.data));
 }
 
 /* What has data is a file, if it may be one. NULL: the ids are used up. */

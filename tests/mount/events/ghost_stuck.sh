@@ -114,7 +114,7 @@ ghost_waits() {
 }
 eventually ghost_waits || fail "no ghost waits for the directory"
 kill_hard "$(mount_pid "$B")"
-eventually not kill -0 "$local_mkdir" || fail "the local mkdir hangs"
+eventually has_exited "$local_mkdir" || fail "the local mkdir hangs"
 umount "$B" || umount -l "$B"
 pass "kill -9 while a ghost waits behind a local mkdir: both have ended"
 kill -CONT "$PACTD_PID"

@@ -24,7 +24,7 @@ captured=$(pgrep -f -x -- "$pactfs $SERVERS $WORK/captured")
 shared_kb=$(awk '/^RssShmem/ { print $2 }' "/proc/$(worker_of "$captured")/status")
 check "what it would leave to another worker takes no memory yet: $shared_kb kB" test "$shared_kb" -lt 1024
 umount "$WORK/captured"
-eventually not kill -0 "$captured"
+eventually has_exited "$captured"
 check "a replica's directory may be given from here" eval '(cd "$WORK" && timeout 60 "$pactfs" embedded:here captured 2>&1)'
 mkdir "$WORK/captured/once"
 captured=$(pgrep -f -x -- "$pactfs embedded:here captured")
@@ -33,7 +33,7 @@ if needs resent_calls; then
     check "its next worker finds it" test -d "$WORK/captured/once" -a -d "$WORK/here"
 fi
 umount "$WORK/captured"
-eventually not kill -0 "$captured"
+eventually has_exited "$captured"
 
 echo "# an autofs at its place (x-systemd.automount) lets nobody pass but the process group of who mounts"
 group_of() { ps -o pgid= -p "$(pgrep -f -- "^pactfs-worker $WORK/captured ")"; }
@@ -47,7 +47,7 @@ ended $caller "in the background pactfs"
 check "and leaves it then" test "$(group_of)" != "$(ps -o pgid= -p $$)"
 captured=$(pgrep -f -x -- "$pactfs $SERVERS $WORK/captured")
 umount "$WORK/captured"
-eventually not kill -0 "$captured"
+eventually has_exited "$captured"
 timeout -k 1 60 "$PACT_TESTS/automount" "$WORK/captured" "$pactfs" "$SERVERS" "$WORK/captured" 2>"$WORK/said"
 status=$?
 if ((status == 77)); then
@@ -56,7 +56,7 @@ else
     check "who waits for the mount gets it" test $status == 0
     captured=$(pgrep -f -x -- "$pactfs $SERVERS $WORK/captured")
     umount "$WORK/captured" && umount "$WORK/captured"
-    eventually not kill -0 "$captured"
+    eventually has_exited "$captured"
 fi
 
 echo "# umount"
@@ -259,7 +259,7 @@ if needs resent_calls; then
     check "a killed worker comes back" as_user timeout 60 mkdir "$home/mnt/theirs/again"
 fi
 check "its user unmounts it" as_user fusermount3 -u "$home/mnt"
-check "and it ends" eventually not kill -0 "$supervisor"
+check "and it ends" eventually has_exited "$supervisor"
 check "SIGTERM unmounts as well" eval 'as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt" && pkill -TERM -f -x -- "$pactfs $SERVERS $home/mnt" && eventually not mountpoint -q "$home/mnt"'
 check "a dead one is mounted over" eval 'as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt" && pkill -KILL -f -x -- "$pactfs $SERVERS $home/mnt" && eventually not pgrep -f "^pactfs-worker $home/mnt" &&
     as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt" && as_user test -d "$home/mnt/theirs"'
@@ -288,7 +288,7 @@ check "but they" as_user umount "$home/mnt"
 echo "# a dead mount is started again, and its replica is slow to answer"
 worker=$(worker_of "$(mount_pid "$a")")
 kill_hard "$(mount_pid "$a")"
-check "its worker goes with it" eventually not kill -0 "$worker"
+check "its worker goes with it" eventually has_exited "$worker"
 freeze "$PACTD_PID"
 "$PACT_BIN/pactfs" "$SERVERS" "$a" -f 2>"$WORK/again.log" &
 MOUNT_PIDS[$a]=$!

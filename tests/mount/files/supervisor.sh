@@ -220,7 +220,7 @@ check "a dead mount is mounted over" test -d "$a/kept"
 exec 5<"$a/kept/file"
 worker=$(worker_of "$(mount_pid "$a")")
 kill_hard "$(mount_pid "$a")"
-check "the worker ends with it" eventually not kill -0 "$worker"
+check "the worker ends with it" eventually has_exited "$worker"
 check "the mount is not connected" eventually dead
 check "nor can anything be written there" not touch "$a/below-too"
 exec 5<&-

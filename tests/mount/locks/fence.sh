@@ -188,7 +188,7 @@ start_holders
 record=$(grep -l "^mountpoint $a$" /run/pactfs/*)
 check "the record is root's alone" test "$(stat -c '%a %u' "$record")" == "600 0"
 kill -9 "$daemon"
-eventually not kill -0 "$daemon"
+eventually has_exited "$daemon"
 one_ends
 began=$EPOCHREALTIME
 setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=300s || fail "the mount does not start again"
@@ -203,7 +203,7 @@ fenced_are
 
 echo "# killed again, while they are fenced"
 kill -9 "$daemon"
-eventually not kill -0 "$daemon"
+eventually has_exited "$daemon"
 setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=300s -o lost=SIGTERM || fail "the mount does not start again"
 daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $a -o session_timeout=300s -o lost=SIGTERM")
 check "they stay so, and lost=SIGTERM tells them" eventually grep -q SIGTERM "$WORK/knocks/owner"

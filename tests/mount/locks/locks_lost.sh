@@ -142,7 +142,7 @@ wait "$python" 2>/dev/null
 check "others on that mount lock as before" eventually flock -n "$m1/data" true
 kill "$(pgrep -P "$sleeper")"
 umount -l "$m1"
-check "it ends" eventually not kill -0 "$daemon"
+check "it ends" eventually has_exited "$daemon"
 trap cleanup EXIT
 stop_mount "$m2"
 stop_mount "$m3"

@@ -64,7 +64,7 @@ check "the new one is no file" not test -e "$b/new"
 check "its name is free" answers OK creat "$b/new"
 check "the ephemeral is gone here too" not test -e "$a/here"
 umount "$a"
-check "it ends" eventually not kill -0 "$daemon"
+check "it ends" eventually has_exited "$daemon"
 trap cleanup EXIT
 
 echo "# linearizable"

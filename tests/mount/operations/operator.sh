@@ -30,7 +30,7 @@ mount_at() { # MNT SERVERS
 }
 stop_mount() {
     umount "$1" || fail "cannot unmount $1"
-    eventually not kill -0 "$(mount_pid "$1")" || fail "the mount at $1 does not end"
+    eventually has_exited "$(mount_pid "$1")" || fail "the mount at $1 does not end"
     unset "MOUNT_PIDS[$1]"
 }
 

@@ -146,7 +146,7 @@ done
 check "both run" eventually test -s "$WORK/command-0" -a -s "$WORK/command-1"
 for i in 0 1; do
     kill_hard "${pids[i]}"
-    check "one is killed, and its command with it" eventually not kill -0 "$(<"$WORK/command-$i")"
+    check "one is killed, and its command with it" eventually has_exited "$(<"$WORK/command-$i")"
 done
 
 echo "# work-queue"
@@ -168,7 +168,7 @@ for worker in "${workers[@]}"; do
 done
 child=$(pgrep -P "$has_two" sh)
 kill_hard "$has_two"
-check "its worker is killed, and the command with it" eventually not kill -0 "$child"
+check "its worker is killed, and the command with it" eventually has_exited "$child"
 check "another does it" eventually lines "$WORK/done" 4
 echo go >"$WORK/gate"
 check "it is removed when it is done" eventually nobody work/items

@@ -118,7 +118,7 @@ gives "the command hears of it" heard cat "$WORK/heard"
 begin /l sh -c "echo \$\$ >'$WORK/go'; exec sleep 1000"
 read -r child <"$WORK/go"
 kill_hard "$PID"
-check "pactctl is killed: the command ends, too" eventually not kill -0 "$child"
+check "pactctl is killed: the command ends, too" eventually has_exited "$child"
 
 echo "# the session is lost"
 check "the lock of the killed one goes with its session" ctl lock -w 60 /l true
@@ -129,8 +129,8 @@ freeze "$PACTD_PID"
 ends 1 "$PID"
 kill -CONT "$PACTD_PID"
 check "  it says why" grep -qx 'pactctl: /l: the session was lost: sh is ended' "$WORK/lost"
-check "  the command has ended" not kill -0 "$child"
-check "  with all that it had started" not kill -0 "$grandchild"
+check "  the command has ended" has_exited "$child"
+check "  with all that it had started" has_exited "$grandchild"
 check "the next one gets the lock" ctl lock -w 60 /l true
 stop_mount "$mnt"
 stop_pactd

@@ -93,7 +93,7 @@ check "--follow takes a revocation into account" not grep secret "$WORK/followed
 lists "a revocation hides the earlier changes too" with reader log <<<'created /other/new'
 if [[ ${PACT_SOAK:-} ]]; then # A client whose key is refused keeps trying for ten seconds.
     ctl revoke reader >/dev/null
-    check "--follow ends when its key is revoked" eventually not kill -0 $follower
+    check "--follow ends when its key is revoked" eventually has_exited $follower
     check "--follow then fails" not wait $follower
 fi
 stop_mount "$m"

@@ -182,6 +182,8 @@ freeze() {
     kill -STOP "$@"
     for pid; do eventually has_stopped_thread "$pid" || fail "process $pid does not stop"; done
 }
+# The first process of a container may never collect an orphan, which then stays as a zombie.
+has_exited() { ! kill -0 "$1" 2>/dev/null || [[ $(grep -scE '^(State:.Z|Threads:.1$)' "/proc/$1/status") == 2 ]]; }
 has_stopped_thread() { grep -qs '^State:.[TtZ]' /proc/"$1"/task/*/status || [[ ! -e /proc/$1 ]]; }
 
 eventually() {

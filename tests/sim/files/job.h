@@ -35,6 +35,7 @@ struct record {
     uint64_t closed_us, killed_us; /* When the close was called, or the writer was killed; or 0. */
     uint32_t committed;            /* The length that the log has had last, or 0. */
     int64_t date_ns;               /* The date of that entry. */
+    bool is_late;                  /* The first write to the new file came a second after its creation. */
 };
 
 enum job_phase { JOB_RUNS, JOB_IS_KILLED, JOB_ENDS };

@@ -70,8 +70,16 @@ static struct record *note_commit(struct cluster *cluster, const char *name, str
     return record;
 }
 
+/* Rule 3: once a new file is committed empty, any announcement may commit a part of it after a short grace. */
+static bool may_be_announced(const struct cluster *cluster, const struct record *record)
+{
+    return record->is_late && cluster->now_us - record->first_us >= (uint64_t)REWRITE_GRACE_MS * SECOND_US / 1000 - MS;
+}
+
 static void check_version(struct cluster *cluster, const char *name, const struct record *record)
 {
+    if (record && may_be_announced(cluster, record))
+        return;
     const uint64_t until_us = record && record->killed_us ? record->killed_us : cluster->now_us;
     const bool is_early = record && !record->closed_us && until_us - record->first_us < SECOND_US;
     if (!record)
@@ -287,15 +295,14 @@ static int create_file(struct job *job)
 {
     begin_record(job);
     record_of(job)->opened_us = job->cluster->now_us;
+    job->pause_us = chance(job->cluster, 50) ? SECOND_US + spread(job->cluster, 200 * MS) : 0;
     return call_create(job->task, FILE_FD, job->name, OPEN_WRITE | (chance(job->cluster, 300) ? OPEN_READ : 0));
 }
 
-/* A second after its creation the file is committed empty, and rule 3 then lets any announcement commit a part. */
 static int write_all(struct job *job)
 {
-    const struct record *record = record_of(job);
-    if (!record->written && job->cluster->now_us - record->opened_us >= SECOND_US)
-        return ERR_BUSY;
+    struct record *record = record_of(job);
+    record->is_late |= !record->written && job->cluster->now_us - record->opened_us >= SECOND_US;
     return has_more(job) ? job_repeat(job, write_piece(job)) : ERR_OK;
 }
 

@@ -179,6 +179,22 @@ def later_commit(scene, how, change):
     scene.expect_committed('f', text)
 
 
+@case(11, "a truncation keeps another host's later write {where}, and then {next_call}", local=True,
+      where=('inside', 'beyond the end', 'that repeats the old text'), next_call=('closes', 'writes'))
+def later_part(scene, where, next_call):
+    scene.plant('f')
+    writer, fd = scene.writing('f', None)
+    offset, text = {'inside': (4, b'part'), 'beyond the end': (5000, b'part')}.get(where, (0, OLD + NEW))
+    other = os.open(scene.there('f'), O_WRONLY)
+    os.pwrite(other, text, offset)
+    os.close(other)
+    own = b'ab' * (next_call == 'writes')
+    os.mkdir(scene.here('fresh'))
+    writer(os.write, fd, own)
+    writer(os.close, fd)
+    scene.expect_committed('f', own + (bytes(offset) + text)[len(own):])
+
+
 def append_until(path, stop):
     """Each line has the time at which its append began."""
     fd, lines = os.open(path, O_WRONLY | O_APPEND), []

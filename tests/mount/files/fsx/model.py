@@ -180,7 +180,7 @@ class World:
         file.commits += 1
         for buffer in self.buffers:
             if buffer.file == number and buffer.host() != host and buffer.removes is not None and edits:
-                self.yield_truncation(buffer, EMPTY not in edits and file.content != before and file.content.startswith(before))
+                self.yield_truncation(buffer, before, edits)
         for descriptor in self.opened(number):
             is_remote = descriptor.process[0] != host
             descriptor.overtaken |= descriptor.silent and EMPTY in edits and is_remote
@@ -191,10 +191,15 @@ class World:
             elif EMPTY in edits and is_remote:
                 self.replace(descriptor, before)
 
-    def yield_truncation(self, buffer, is_append):
-        """Rule 11: later appends become the whole content, and any other later commit stays as it is."""
-        if is_append and buffer.removes:
-            buffer.edits = EMPTY, (0, self.files[buffer.file].content[len(buffer.removes):])
+    def yield_truncation(self, buffer, before, edits):
+        """Rule 11: later appends and writes in place act on the empty file, and any other later commit stays as it is."""
+        now, spared = self.files[buffer.file].content, edited(b'', buffer.edits)
+        start = min(at for at, _ in edits)
+        if buffer.removes and all(data for _, data in edits) and start != len(before):
+            buffer.edits += (start, now[start:max(at + len(data) for at, data in edits)]),
+            return
+        if buffer.removes and EMPTY not in edits and now != before and now.startswith(before):
+            buffer.edits += (len(spared), now[len(before):]),
             return
         self.end_version(buffer)
         buffer.edits, buffer.removes, buffer.by_open = (), None, False
