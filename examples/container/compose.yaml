@@ -24,7 +24,7 @@ services:
   mount:
     image: pactfs
     command: sh -c 'mkdir -p /mnt/pact; exec pactfs -f -o key=keys/mount.key pact1:7181,pact2:7181,pact3:7181 /mnt/pact'
-    volumes: ["data:/var/lib/pactfs", "/mnt:/mnt:rshared"]
+    volumes: ["data:/var/lib/pactfs", "run:/run/pactfs", "/mnt:/mnt:rshared"]
     user: root
     pid: host
     devices: [/dev/fuse]
@@ -33,4 +33,4 @@ services:
     depends_on: [pact1, pact2, pact3]
     restart: always
 
-volumes: { data: }
+volumes: { data: {}, run: {} }

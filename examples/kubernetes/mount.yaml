@@ -46,7 +46,7 @@ spec:
       volumes:
         - name: mounts
           hostPath: { path: /mnt/pactfs, type: DirectoryOrCreate }
-        - name: run # A mount that was killed leaves its session here, so that the next mount can end the session at once.
+        - name: run # The next mount finds here the session to end and the processes to fence.
           hostPath: { path: /run/pactfs-kubernetes, type: DirectoryOrCreate }
         - name: key
           secret:

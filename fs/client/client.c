@@ -31,6 +31,7 @@ static struct learner *make_learner(const struct client_options *options, struct
         .knows_content = options->content_at_open,
         .session_timeout_ms = options->session_timeout_ms ? options->session_timeout_ms : DEFAULT_SESSION_TIMEOUT_MS,
         .op_timeout_ms = options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS,
+        .grace_ms = options->grace_ms,
         .host = {host, strlen(host)},
         .pid = (uint32_t)getpid(),
         .noop = {client->encoded.at, client->encoded.len},

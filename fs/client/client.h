@@ -65,6 +65,7 @@ struct client_options {
      * the session goes on with that. Outlives the client. */
     const char *key_file;
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
+    uint32_t grace_ms;                          /* How long after its timeout the session is held in doubt. */
     bool observer;                              /* no session: no writes */
     bool asks_only;                             /* nor a tree: client_query alone */
     /* The path of a directory: the tree is a view, which has that directory's names and what is held by

@@ -116,16 +116,24 @@ static const struct command commands[] = {
     {"sync", command_sync, "", "", "Wait until every transaction committed before the call is visible."},
     {"sessions", command_sessions, "", "", "List the sessions of connected clients."},
     {"locks", command_locks, "", "", "List the holders of locks, and the processes that wait for locks."},
-    {"lock", command_lock, "sxnw:E:", "[-s] [-n | -w SECONDS] [-E STATUS] PATH COMMAND…",
+    {"lock", command_lock, "sxnw:E:t:om", "[-s] [-n | -w SECONDS] [-E STATUS] [-t TIME] [-o] [-m] PATH COMMAND…",
      "Run COMMAND while holding a lock. flock takes the same lock on a mount.\n"
      "-s          take a shared lock\n"
      "-n          give up at once if the lock is not available\n"
      "-w SECONDS  give up after waiting for SECONDS\n"
-     "-E STATUS   set the exit status for giving up (default: 1)"},
-    {"elect", command_elect, "d:", "[-d DATA] PATH COMMAND…",
+     "-E STATUS   set the exit status for giving up (default: 1)\n"
+     "-t TIME     set the timeout of the session (1s to 300s; default 10s)\n"
+     "-o          leave the processes running that outlive COMMAND\n"
+     "-m          do not wait until this host's mounts are up to date"},
+    {"elect", command_elect, "d:t:om", "[-d DATA] [-t TIME] [-o] [-m] PATH COMMAND…",
      "Wait to become the leader of an election, and then run COMMAND.\n"
      "Each candidate has an entry in the directory PATH. The first entry leads.\n"
-     "-d DATA  store DATA in this candidate's entry"},
+     "-d DATA  store DATA in this candidate's entry\n"
+     "-t, -o and -m are as for lock."},
+    {"hold", command_hold, "o", "[-o] PATH COMMAND…",
+     "Run COMMAND, and end it if PATH or the session of its mount is lost.\n"
+     "PATH is a local path in a mount: a node with {owner}, or a locked file.\n"
+     "-o  leave the processes running that outlive COMMAND"},
     {"grant", command_grant, "", "[--as UID:GID] [--key-out FILE] NAME PATH r|rw",
      "Give the principal NAME read (r) or read and write (rw) access to a subtree.\n"
      "--key-out FILE  write the key of a new principal to FILE\n"
@@ -353,7 +361,7 @@ static int run_command(struct tool *tool, int count, char **words)
         return EXIT_USAGE;
     if (arrange_words(tool, command, &count, words))
         return finish_command(EXIT_DONE);
-    if (check_repeats(count, words, command->letters, options) != EXIT_DONE)
+    if (usage_if(find_repeat(count, words, command->letters, options)) != EXIT_DONE)
         return EXIT_USAGE;
     int code = command->run(tool, count, words);
     tool_close(tool);

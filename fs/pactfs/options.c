@@ -42,6 +42,7 @@ static const char help[] =
     "\n"
     "Options after -o:\n"
     "  session_timeout=TIME   keep the session this long after the host stops responding (1s to 300s; default 10s)\n"
+    "  grace=TIME             hold the session in doubt this long after its timeout (up to 24h; default 0)\n"
     "  op_timeout=TIME        fail a write that has no result after this long (1s to 1h; default 10s)\n"
     "  commit=TIME            commit writes to a file that stays open this often (100ms to 1h; default 1s)\n"
     "  commit=0               commit each write and truncation before its call returns\n"
@@ -104,7 +105,7 @@ static const char *absolute(const char *path)
 static uint64_t read_time(const char *name, const char *value, uint64_t min_ms, uint64_t max_ms)
 {
     uint64_t ms;
-    if (duration_parse(value, strlen(value), &ms))
+    if (duration_parse_in(bytes_of_text(value), BARE_SECONDS, &ms) || (!ms && min_ms))
         usage_error("%s=%s: not a time such as 500ms, 10s or 5m", name, value);
     if (ms < min_ms || ms > max_ms)
         usage_error("%s=%s: must be between %gs and %gs", name, value, (double)min_ms / 1000, (double)max_ms / 1000);
@@ -214,6 +215,8 @@ static bool read_own(struct options *options, const char *name, const char *valu
     if (!strcmp(name, "session_timeout"))
         mount->session_timeout_ms =
             (uint32_t)read_time(name, value, LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS);
+    else if (!strcmp(name, "grace"))
+        mount->grace_ms = (uint32_t)read_time(name, value, 0, LIMIT_GRACE_MS);
     else if (!strcmp(name, "op_timeout"))
         mount->op_timeout_ms = (uint32_t)read_time(name, value, 1000, 3600 * 1000);
     else if (!strcmp(name, "commit"))

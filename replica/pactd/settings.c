@@ -57,7 +57,7 @@ static const char help_continued[] =
     "ZooKeeper clients:\n"
     "  --zookeeper [HOST:]PORT       serve ZooKeeper clients without TLS (default HOST: where pactd listens)\n"
     "  --zookeeper-plain             allow that unencrypted port on an address that other hosts can reach\n"
-    "  --zookeeper-timeouts MIN-MAX  the range of their session timeouts in ms (default 1000-300000)\n"
+    "  --zookeeper-timeouts MIN-MAX  the range of their session timeouts in ms (default 4000-300000)\n"
     "  --zookeeper-tls [HOST:]PORT   serve ZooKeeper clients with TLS, on any address\n"
     "  --zookeeper-cert FILE         the certificate for TLS and any intermediate certificates, in PEM format\n"
     "  --zookeeper-cert-key FILE     the private key of that certificate, in PEM format\n"

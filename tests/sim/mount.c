@@ -144,7 +144,7 @@ static void on_idle(void *arg)
 
 static void on_state(void *arg, enum client_state state, uint64_t session)
 {
-    static const char *const names[] = {"connecting", "connected", "suspended", "expired", "closed"};
+    static const char *const names[] = {"connecting", "connected", "suspended", "expired", "closed", "in doubt"};
     struct mount *mount = arg;
     trace(mount->cluster, "mount %u: %s, session %" PRIu64, mount->index, names[state], session);
     if (state == CLIENT_EXPIRED)
@@ -191,6 +191,7 @@ static void start_client(struct mount *mount)
     if (options.session_timeout_ms == 0)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
     options.op_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
+    options.grace_ms = options.op_timeout_ms % 2 ? 3 * options.op_timeout_ms : 0;
     if (cluster->options.regions) {
         options.session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS;
         options.op_timeout_ms = DEFAULT_OP_TIMEOUT_MS;

@@ -73,10 +73,10 @@ static void more_than_the_limit_are_refused(void **unused)
         assert_int_equal(third, 0);
     }
     assert_int_equal(note(children[0], HOLDS), first);
-    holders_drop(&mount, second, MADE);
+    holders_drop(&mount, second, MADE, 0);
     third = note(children[2], HOLDS);
     assert_int_equal(holders_note(&mount, children[1], 0, MADE, &second), ERR_TOO_MANY); /* known, but not noted */
-    holders_drop(&mount, third, HOLDS);
+    holders_drop(&mount, third, HOLDS, 0);
 }
 
 /* Who asks for something is no holder until it has it. */
@@ -85,11 +85,11 @@ static void who_asks_does_not_hold(void **unused)
     (void)unused;
     uint64_t key = note(children[0], ASKS);
     assert_int_equal(holders_count(&mount), 0);
-    holders_turn(&mount, key, HOLDS);
+    holders_turn(&mount, key, HOLDS, 0);
     assert_int_equal(holders_count(&mount), 1);
-    holders_drop(&mount, key, ASKS); /* that was turned */
+    holders_drop(&mount, key, ASKS, 0); /* that was turned */
     assert_int_equal(holders_count(&mount), 1);
-    holders_drop(&mount, key, HOLDS);
+    holders_drop(&mount, key, HOLDS, 0);
     assert_int_equal(holders_count(&mount), 0);
 }
 
@@ -130,14 +130,14 @@ static void who_would_lose_something_is_on_record(void **unused)
     (void)unused;
     uint64_t key = note(children[0], ASKS);
     group_on_record(0);
-    holders_drop(&mount, key, ASKS);
+    holders_drop(&mount, key, ASKS, 0);
     key = note(children[0], MADE);
     assert_int_equal(group_on_record(1), 0);
     note(children[0], HOLDS);
     assert_int_equal(group_on_record(1), getpgid(0));
-    holders_drop(&mount, key, HOLDS);
+    holders_drop(&mount, key, HOLDS, 0);
     assert_int_equal(group_on_record(1), 0);
-    holders_drop(&mount, key, MADE);
+    holders_drop(&mount, key, MADE, 0);
     assert_int_equal(group_on_record(0), 0);
 }
 

@@ -75,8 +75,8 @@ static void what_a_killed_process_left_is_found(void **unused)
     struct stat stat_of;
     (void)unused;
     struct record *record = begun();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
-    record_add(record, &(struct record_holder){2, 200, 0, 6000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
+    record_add(record, &(struct record_holder){2, 200, 0, 6000, 7});
     record_remove(record, 1);
     record_remove(record, 1234);
     assert_int_equal(stat(path(), &stat_of), 0);
@@ -98,7 +98,7 @@ static void holders_outlive_sessions(void **unused)
 {
     (void)unused;
     struct record *record = open_record();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
     record_begin(record, &session);
     record_close(record, false);
     expect_previous(1);
@@ -109,7 +109,7 @@ static void half_a_line_counts_for_nothing(void **unused)
 {
     (void)unused;
     struct record *record = begun();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
     record_close(record, false);
     append("+ 2 200 0 60");
     expect_previous(1);
@@ -120,18 +120,18 @@ static void half_a_line_counts_for_nothing(void **unused)
 
 static void what_is_no_record_is_ignored(void **unused)
 {
-    static const char *const lines[] = {"\n",   "+\n",   "+ 0 1 1 1\n", "+ 1 -1 1 1\n", "+ 1 1 1\n", "+ 1 1 1 1 1\n",
+    static const char *const lines[] = {"\n",   "+\n",   "+ 0 1 1 1\n", "+ 1 -1 1 1\n", "+ 1 1 1\n", "+ 1 1 1 1 1 9\n",
                                         "- \n", "- x\n", "session 1\n", "+ 1 1 -1 1\n"};
     (void)unused;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         struct record *record = begun();
-        record_add(record, &(struct record_holder){1, 100, 99, 5000});
+        record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
         record_close(record, false);
         append(lines[i]);
         expect_previous(0);
     }
     struct record *record = begun();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
     record_close(record, false);
     assert_int_equal(chmod(path(), 0644), 0); /* whoever may write or read it may have made it */
     expect_previous(0);
@@ -142,8 +142,8 @@ static void one_that_is_in_use_is_left_alone(void **unused)
 {
     (void)unused;
     struct record *record = begun(), *other = begun();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
-    record_add(other, &(struct record_holder){2, 200, 99, 5000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
+    record_add(other, &(struct record_holder){2, 200, 99, 5000, 7});
     assert_int_equal(record_previous(other)->session, 0);
     record_close(other, true);
     record_close(record, false);
@@ -158,7 +158,7 @@ static void holders_of_another_boot_are_no_more(void **unused)
     const struct record_holder *list;
     (void)unused;
     struct record *record = begun();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
     record_close(record, false);
     int fd = open(path(), O_RDWR);
     assert_true(fd >= 0 && read(fd, text, sizeof text - 1) > 0);
@@ -180,9 +180,9 @@ static void it_is_written_anew_when_it_has_grown(void **unused)
     struct stat stat_of;
     (void)unused;
     struct record *record = begun();
-    record_add(record, &(struct record_holder){1, 100, 99, 5000});
+    record_add(record, &(struct record_holder){1, 100, 99, 5000, 7});
     for (uint64_t key = 2; key < 20000; key++) {
-        record_add(record, &(struct record_holder){key, 100, 99, 5000});
+        record_add(record, &(struct record_holder){key, 100, 99, 5000, 7});
         record_remove(record, key);
     }
     assert_int_equal(stat(path(), &stat_of), 0);

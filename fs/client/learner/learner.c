@@ -32,6 +32,7 @@
  *  any       down                           → DOWN       nothing: all that is unanswered waits for the next ATTACHED
  *  any       tick, 7/8 of the timeout over  → DOWN       expire: numbered requests OUTCOME_UNKNOWN, others
  *                                                        SESSION_EXPIRED; it is the previous session now
+ *            … with a grace period          same         in doubt until a heartbeat is acknowledged; expire at its end
  *  any       entry that closes the session  → DOWN       expire
  *  any       close                          same         DETACH once attached; CLOSED at DETACHED, or when the session
  *                                                        is gone, or nobody answers in time
@@ -176,7 +177,7 @@ static void on_attached(struct learner *learner, const struct message_attached *
         learner_add_send(output, MESSAGE_DETACH);
         return;
     }
-    if (attached->leader != 0 || learner->state != CLIENT_SUSPENDED)
+    if (attached->leader != 0 || (learner->state != CLIENT_SUSPENDED && learner->state != CLIENT_IN_DOUBT))
         learner_hear_leader(learner, output);
     learner_send_heartbeat(learner, output);
     learner_resend(learner, output);

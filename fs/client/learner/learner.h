@@ -34,7 +34,7 @@ struct learner_options {
     bool view;          /* wants to be told only of what it holds */
     bool knows_content; /* as in message_attach */
     bool keeps_syncs;   /* Without a leader, syncs wait until learner_give_up_syncs or their timeout. */
-    uint32_t session_timeout_ms, op_timeout_ms;
+    uint32_t session_timeout_ms, op_timeout_ms, grace_ms;
     struct bytes host; /* ≤ LIMIT_HOST_BYTES; copied */
     uint32_t pid;
     struct bytes noop;                      /* an encoded OP_NOOP; copied */

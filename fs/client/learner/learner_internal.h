@@ -26,7 +26,7 @@ struct learner {
     bool settles, reads; /* for reading: learner_settle_for_reading, learner_reads */
     uint64_t read_ms;    /* when there last was a replica to read from, without a leader; 0: never */
     bool whole;          /* a replica that knows no views is next: it must send everything */
-    uint32_t op_timeout_ms, wanted_timeout_ms, pid;
+    uint32_t op_timeout_ms, wanted_timeout_ms, grace_ms, pid;
     uint8_t host[LIMIT_HOST_BYTES];
     size_t host_len;
     struct bytes noop; /* owned */
@@ -113,7 +113,7 @@ void learner_forget_syncs(struct learner *learner);
 void learner_pass_time(struct learner *learner, uint64_t now_ms);  /* first thing in every call … */
 void learner_spend_time(struct learner *learner, uint64_t now_ms); /* … or this, after own work: that is no silence */
 void learner_beat(struct learner *learner, struct learner_output *output); /* sends a heartbeat that is due */
-uint64_t learner_expiry_ms(const struct learner *learner);                 /* when the session must be taken for gone */
+uint64_t learner_expiry_ms(const struct learner *learner);                 /* until when the session is certain */
 void learner_send_heartbeat(struct learner *learner, struct learner_output *output);
 void learner_heartbeat_acked(struct learner *learner, const struct message_heartbeat *ack,
                              struct learner_output *output);

@@ -69,6 +69,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     learner->keeps_syncs = options->keeps_syncs;
     learner->wanted_timeout_ms = options->session_timeout_ms;
     learner->op_timeout_ms = options->op_timeout_ms;
+    learner->grace_ms = options->grace_ms;
     learner->pid = options->pid;
     if (options->host.len > 0)
         memcpy(learner->host, options->host.at, options->host.len);

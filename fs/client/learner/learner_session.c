@@ -8,6 +8,13 @@ uint64_t learner_expiry_ms(const struct learner *learner)
     return learner->session != 0 ? learner->renewed_ms + learner->timeout_ms / 8 * 7 : UINT64_MAX;
 }
 
+/* Returns when a session that is not renewed enters its next state. */
+static uint64_t session_due_ms(const struct learner *learner)
+{
+    const bool is_in_doubt = learner->state == CLIENT_IN_DOUBT;
+    return is_in_doubt ? learner->renewed_ms + learner->timeout_ms + learner->grace_ms : learner_expiry_ms(learner);
+}
+
 void learner_drop_link(struct learner *learner, int code, uint32_t delay_ms, struct learner_output *output)
 {
     struct learner_action *action = learner_output_add(output, LEARNER_DROP_LINK);
@@ -45,7 +52,8 @@ void learner_hear_leader(struct learner *learner, struct learner_output *output)
 {
     learner->unheard = false;
     learner->quiet_ms = 0;
-    if (learner->session != 0 || learner->observer)
+    const bool stays_in_doubt = learner->state == CLIENT_IN_DOUBT && learner->now_ms >= learner_expiry_ms(learner);
+    if ((learner->session != 0 || learner->observer) && !stays_in_doubt)
         learner_set_state(learner, CLIENT_CONNECTED, output);
 }
 
@@ -72,6 +80,8 @@ void learner_heartbeat_acked(struct learner *learner, const struct message_heart
     if (ack->sent_ms > learner->renewed_ms)
         learner->renewed_ms = ack->sent_ms;
     handover_renewed(learner);
+    if (ack->refusing && learner->state == CLIENT_IN_DOUBT && learner->now_ms < learner_expiry_ms(learner))
+        learner_set_state(learner, CLIENT_SUSPENDED, output);
     if (!ack->refusing) /* else it is as if there were no leader, but for the session */
         learner_hear_leader(learner, output);
     learner_flush(learner, output);
@@ -156,7 +166,9 @@ void learner_tick(struct learner *learner, uint64_t now_ms, struct learner_outpu
     learner_fail_syncs(learner, learner->now_ms, ERR_OUTCOME_UNKNOWN, output);
     if (learner_no_leader(learner))
         give_up(learner, output);
-    if (heard_ms >= learner_expiry_ms(learner)) {
+    if (learner->grace_ms != 0 && heard_ms >= learner_expiry_ms(learner))
+        learner_set_state(learner, CLIENT_IN_DOUBT, output);
+    if (heard_ms >= session_due_ms(learner)) {
         learner_identity(learner, &learner->previous); /* to the replicas it may live on for long */
         learner_expire(learner, output);
     }
@@ -172,7 +184,7 @@ uint64_t learner_deadline(const struct learner *learner)
 {
     if (learner->phase == CLOSED)
         return UINT64_MAX;
-    uint64_t deadline_ms = learner_expiry_ms(learner);
+    uint64_t deadline_ms = session_due_ms(learner);
     const struct pending *pending = requests_first_waiting(&learner->requests);
     if (pending != NULL)
         deadline_ms = number_min(deadline_ms, pending->deadline_ms);

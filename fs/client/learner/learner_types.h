@@ -27,6 +27,7 @@ enum client_state {
     CLIENT_SUSPENDED, /* No replica answers. The session may still exist, and reads continue. */
     CLIENT_EXPIRED,   /* the session was lost; a new one is being made */
     CLIENT_CLOSED,
+    CLIENT_IN_DOUBT, /* The session may have expired, and its grace period runs. No request is sent. */
 };
 
 /* Identifies a session. Only the mount knows the secret. */

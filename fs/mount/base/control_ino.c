@@ -42,6 +42,7 @@ const char *control_file_name(enum control kind)
                                                    [CONTROL_ENSEMBLE] = "ensemble",
                                                    [CONTROL_CALLS] = "calls",
                                                    [CONTROL_METRICS] = "metrics",
-                                                   [CONTROL_AT] = "at"};
+                                                   [CONTROL_AT] = "at",
+                                                   [CONTROL_TXN] = "txn"};
     return names[kind];
 }

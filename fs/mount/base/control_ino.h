@@ -20,6 +20,7 @@ enum control {
     CONTROL_CALLS,
     CONTROL_METRICS,
     CONTROL_AT, /* The directory .pact/at, which shows history. */
+    CONTROL_TXN,
     CONTROL_END,
 };
 

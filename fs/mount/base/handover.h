@@ -60,11 +60,19 @@ struct handover_handle {
     struct bookmark bookmark; /* The lock of files/file.h protects it. */
 };
 
+/* The process that {owner=PID} has named, at that moment. All zeros if no token has named one. */
+struct job_leader {
+    pid_t pid, parent;
+    pid_t newest_pid; /* The newest id of any process, or 0 if it is unknown. */
+};
+
 struct handover_owned {
     _Atomic uint64_t id; /* 0: free */
     pid_t pid;
     bool stays;        /* the process only made the node, which outlives it */
     uint64_t identity; /* The identity of the process. */
+    uint64_t claim;
+    struct job_leader leader;
 };
 
 struct handover_named {
@@ -74,7 +82,7 @@ struct handover_named {
 
 struct handover_fenced {
     pid_t pid, group;
-    uint64_t noted;
+    uint64_t noted, claim;
 };
 
 /* A directory at a moment (fs/mount/past/past.h). */
@@ -96,7 +104,7 @@ struct handover {
     uint64_t root;           /* set before INIT comes */
     dev_t device;            /* st_dev of the mount */
     bool resumable;          /* The kernel can resend calls. */
-    bool epochs;             /* the kernel can forget all names at once */
+    bool expires_names;      /* The kernel can expire a name without dropping it. */
     _Atomic size_t init_len; /* 0 until the kernel has sent INIT. */
     _Atomic bool early;      /* The mount has answered the kernel, but has not had a tree yet (session/early.h). */
     _Atomic uint64_t last_handle;

@@ -22,3 +22,11 @@ bool request_resumed(const struct mount *mount, uint64_t unique, struct result *
         }
     return false;
 }
+
+bool request_has_made(const struct mount *mount, const struct changes *changes)
+{
+    if (!changes->session || changes->session != atomic_load(&mount->own_session))
+        return false;
+    const struct handover_request *sent = &mount->handover->client.requests[changes->number % HANDOVER_REQUESTS];
+    return sent->session != changes->session || sent->number != changes->number || !(sent->tag & REQUEST_INDIRECT);
+}

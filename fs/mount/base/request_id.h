@@ -9,7 +9,10 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
 
-#define REQUEST_RESENT (1ull << 63)
+#define REQUEST_RESENT   (1ull << 63)
+/* The kernel's numbers are even. This bit marks the tag of a request whose changes the kernel cannot tell from the
+ * call. */
+#define REQUEST_INDIRECT 1ull
 
 /* The requests that a previous worker had sent, with their results, and that worker's ghost threads. */
 struct resumed {
@@ -29,5 +32,8 @@ uint64_t request_unique(void);
 void request_set_unique(uint64_t unique);
 /* Returns whether a previous worker had made a request for this resent call. If so, *result is its outcome. */
 bool request_resumed(const struct mount *mount, uint64_t unique, struct result *result);
+/* Returns whether the kernel knows of these changes, because they are those of its own call. Call it in the client
+ * thread. */
+bool request_has_made(const struct mount *mount, const struct changes *changes);
 
 #endif

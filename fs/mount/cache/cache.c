@@ -6,8 +6,8 @@
  * 2. Inside the gate, after the tree has changed and before anybody reads it, the attributes of every touched inode are
  *    invalidated. That takes no kernel lock, so a call in flight that waits for us or for the gate cannot block it. The
  *    kernel discards an earlier reply that it has not processed yet, by its attribute version. The exception is the
- *    LOOKUP that creates the inode, which has no version yet: if the kernel lacks an inode that we replied with, all
- *    names expire at once, so that it looks again. A change of content alone needs no invalidation if a finished write
+ *    LOOKUP that creates the inode, which has no version yet: if the kernel lacks an inode that we replied with, its
+ *    name expires, so that it looks again. A change of content alone needs no invalidation if a finished write
  *    made the kernel invalidate size and times, and it has got no cacheable ones since.
  * 3. A separate thread expires names (cache_names.c), after the gate is open again and before the next entry is
  *    applied, because expiring takes a directory's lock, which a LOOKUP in flight may hold while it waits at the gate.
@@ -44,6 +44,7 @@ struct cache {
     pthread_rwlock_t gate;
     struct cache_names *names; /* NULL: none are kept */
     _Atomic bool on;
+    _Atomic uint64_t inherited_ms; /* Until then the kernel may have names of the previous worker that are gone. */
 };
 
 struct cache *cache_new(struct mount *mount)
@@ -68,6 +69,11 @@ static void forget_all_attrs(struct cache *cache)
     free(ids);
 }
 
+static uint64_t cached_until_ms(void)
+{
+    return clock_ms() + (uint64_t)(CACHE_S * 1000);
+}
+
 void cache_start(struct cache *cache)
 {
     struct mount *mount = cache->mount;
@@ -78,6 +84,7 @@ void cache_start(struct cache *cache)
     if (caches) {
         forget_all_attrs(cache);
         cache->names = mount->versions ? NULL : cache_names_new(mount); /* versions.h keeps its own names. */
+        atomic_store(&cache->inherited_ms, mount->resumed ? cached_until_ms() : 0);
     }
     pthread_rwlock_unlock(&cache->gate);
     atomic_store(&cache->on, caches);
@@ -102,12 +109,24 @@ void cache_end_read(struct cache *cache)
     pthread_rwlock_unlock(&cache->gate);
 }
 
+bool cache_is_overdue(struct cache *cache, uint64_t directory, uint64_t *ticket)
+{
+    if (!atomic_load(&cache->on) || !cache->names)
+        return false;
+    const uint64_t inherited_ms = atomic_load(&cache->inherited_ms);
+    if (inherited_ms && clock_ms() < inherited_ms)
+        return true;
+    *ticket = cache_names_overdue(cache->names, *ticket);
+    return *ticket && clock_ms() < inodes_barred_ms(cache->mount->inodes, directory, BAR_PATHS);
+}
+
 /* Attributes are not cached for an unborn file, nor for one being written here, whose size depends on who asks.
  * While names are overdue, each path must ask (version_settle.h). */
 double cache_attr_s(struct cache *cache, const struct node_stat *stat, bool in_flux)
 {
     if (!atomic_load(&cache->on) || stat->unborn_of || stat->partial || in_flux ||
-        versions_are_overdue(cache->mount->versions))
+        versions_are_overdue(cache->mount->versions) ||
+        (stat->kind == KIND_DIRECTORY && cache_is_overdue(cache, stat->id, &(uint64_t){0})))
         return 0;
     return inodes_set_cached(cache->mount->inodes, stat->id, true, false) ? CACHE_S : 0;
 }
@@ -172,35 +191,34 @@ void cache_written(struct cache *cache, uint64_t id)
     inodes_void_content(cache->mount->inodes, id);
 }
 
-/* Invalidates the inode's attributes if they may be cached. Returns false if a reply with the old ones may still be on
- * its way to the kernel. */
-static bool forget_changed(const struct cache *cache, uint64_t id)
+/* Invalidates the inode's attributes if they may be cached. A reply with the old ones may still be on its way. */
+static void forget_changed(const struct cache *cache, uint64_t id)
 {
     struct mount *mount = cache->mount;
     if (!id || !inodes_take_attr(mount->inodes, id) || cache_forget_attr(mount, id))
-        return true;
+        return;
     inodes_set_late(mount->inodes, id);
-    return false;
+    if (cache->names)
+        cache_names_expire(cache->names, id);
 }
 
 /* A name that comes or goes changes its directory's times and number of children. */
-static bool forget_touched(const struct cache *cache, const struct change *change)
+static void forget_touched(const struct cache *cache, const struct change *change)
 {
-    bool all = true;
     switch (change->kind) {
     case CHANGE_CREATE:
     case CHANGE_DELETE:
     case CHANGE_RENAME:
-        all &= forget_changed(cache, change->parent);
-        all &= forget_changed(cache, change->to_parent);
+        forget_changed(cache, change->parent);
+        forget_changed(cache, change->to_parent);
         __attribute__((fallthrough));
     case CHANGE_ATTR:
     case CHANGE_META:
-        all &= forget_changed(cache, change->id);
+        forget_changed(cache, change->id);
         break;
     case CHANGE_DATA:
         if (!inodes_content_void(cache->mount->inodes, change->id))
-            all &= forget_changed(cache, change->id);
+            forget_changed(cache, change->id);
         break;
     case CHANGE_SESSION_OPEN:
     case CHANGE_SESSION_CLOSE:
@@ -208,7 +226,6 @@ static bool forget_touched(const struct cache *cache, const struct change *chang
     case CHANGE_CLOSE_WRITE:
         break;
     }
-    return all;
 }
 
 void cache_changing(struct cache *cache)
@@ -219,29 +236,40 @@ void cache_changing(struct cache *cache)
 void cache_changed(struct cache *cache, const struct changes *changes)
 {
     size_t count = changes && atomic_load(&cache->on) ? changes->count : 0;
-    bool all = true;
     for (size_t i = 0; i < count; i++)
-        all &= forget_touched(cache, &changes->list[i]);
-    if (!all && cache->names)
-        cache_names_replaced(cache->names);
+        forget_touched(cache, &changes->list[i]);
     pthread_rwlock_unlock(&cache->gate);
-    if (count && cache->names)
-        cache_names_changed(cache->names, changes);
+    if (count)
+        cache_resynced(cache, changes);
 }
 
 /* The tree was replaced, so anything that the kernel has cached may be wrong. */
 void cache_replaced(struct cache *cache)
 {
-    if (atomic_load(&cache->on)) {
+    if (atomic_load(&cache->on))
         forget_all_attrs(cache);
-        if (cache->names)
-            cache_names_replaced(cache->names);
-    }
     pthread_rwlock_unlock(&cache->gate);
+}
+
+void cache_caught_up(struct cache *cache)
+{
+    atomic_store(&cache->inherited_ms, 0);
 }
 
 void cache_resynced(struct cache *cache, const struct changes *changes)
 {
-    if (atomic_load(&cache->on) && cache->names)
-        cache_names_changed(cache->names, changes);
+    const uint64_t *directories;
+    if (!atomic_load(&cache->on) || !cache->names)
+        return;
+    cache_names_changed(cache->names, changes);
+    const size_t count = cache_names_wait(cache->names, &directories);
+    if (!count)
+        return;
+    pthread_rwlock_wrlock(&cache->gate);
+    for (size_t i = 0; i < count; i++) {
+        inodes_bar(cache->mount->inodes, directories[i], BAR_PATHS, cached_until_ms());
+        if (inodes_take_attr(cache->mount->inodes, directories[i]))
+            cache_forget_attr(cache->mount, directories[i]);
+    }
+    pthread_rwlock_unlock(&cache->gate);
 }

@@ -51,14 +51,20 @@ void cache_written(struct cache *cache, uint64_t id);
 void cache_set_busy(struct cache *cache, uint64_t parent);
 /* Returns whether a call that removes a name should first be answered with ESTALE. The kernel then looks its names up
  * again, uncached this time, and repeats the call (retry.h). This keeps the removed name out of the cache, where
- * nobody could expire it before the call ends. If it is cached all the same, all names expire. */
+ * nobody could expire it before the call ends. */
 bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
+
+/* Returns whether a path through the directory may meet a name that is gone. Call it inside the gate. *ticket begins as
+ * 0, and keeps later names from prolonging the caller's wait. */
+bool cache_is_overdue(struct cache *cache, uint64_t directory, uint64_t *ticket);
 
 /* --- called in the client thread, for the client_events of the same names --- */
 
 void cache_changing(struct cache *cache);
 void cache_changed(struct cache *cache, const struct changes *changes);
 void cache_replaced(struct cache *cache);
+/* Tells that a new worker has passed all that its predecessor has missed to cache_resynced. */
+void cache_caught_up(struct cache *cache);
 /* Takes the changes that a snapshot brought. */
 void cache_resynced(struct cache *cache, const struct changes *changes);
 

@@ -1,7 +1,10 @@
 /* Names expire one by one, by a notification that takes the directory's lock. A local call that changes a name there
  * holds that lock until it is answered, which may be after the very entry whose name must expire. So a separate thread
- * (expiry.h) sends them. If it is blocked for EXPIRE_MS, a new epoch makes the kernel look up all names again. That
- * takes no lock, but detaches what is mounted inside, so with such mounts we wait PATIENT_MS for the thread instead.
+ * (expiry.h) sends them. If it is blocked for EXPIRE_MS, the names are *overdue*, and the client thread goes on. The
+ * kernel then has no attributes of their directories, so each path through them asks, and that request waits.
+ *
+ * A new epoch would void all names without a lock. But the kernel then drops valid names too, and detaches whatever any
+ * namespace has mounted on them.
  *
  * A blocked thread also keeps the process from exiting. So names are not cached in directories where local calls change
  * names (cache.c), and the thread normally waits only for a LOOKUP. */
@@ -9,25 +12,21 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "fs/mount/base/expiry.h"
 #include "fs/mount/base/handover.h"
-#include "fs/mount/base/log.h"
 #include "fs/mount/cache/inode.h"
-#include "fs/mount/cache/submounts.h"
 #include "proto/base/memory.h"
 
-enum {
-    EXPIRE_MS = 1,
-    PATIENT_MS = 20,
-    NOTIFY_INC_EPOCH = 8, /* Linux 6.16; libfuse 3.14 does not know it */
-};
+enum { EXPIRE_MS = 1 };
 
 struct cache_names {
     struct mount *mount;
     struct expiry *expiry;
-    struct ghost_mounts mounts; /* the client thread's */
+    _Atomic uint64_t overdue; /* The ticket of the last name that became overdue. */
+    /* The last ticket, and the directories of the names since the last wait. Only the client thread uses them. */
+    uint64_t ticket, *parents;
+    size_t count, room;
 };
 
 static int expire(struct fuse_session *session, fuse_ino_t parent, const char *name, size_t len)
@@ -44,39 +43,11 @@ static int expire(struct fuse_session *session, fuse_ino_t parent, const char *n
 
 /* --- the client thread --- */
 
-static bool new_epoch(struct mount *mount)
+static void queue_name(struct cache_names *names, uint64_t parent, const char *name)
 {
-    const struct {
-        uint32_t len;
-        int32_t code;
-        uint64_t unique;
-    } notification = {sizeof notification, NOTIFY_INC_EPOCH, 0};
-    inodes_forget_names(mount->inodes);
-    return write(fuse_session_fd(mount->session), &notification, sizeof notification) == (ssize_t)sizeof notification;
-}
-
-/* Queues for expiry the name that the kernel may have cached. If a file gets a hard link, that is its existing
- * one. */
-static void note_old_name(struct cache_names *names, const struct change *change)
-{
-    bool is_link = change->kind == CHANGE_CREATE;
-    expiry_add(names->expiry, is_link ? change->to_parent : change->parent, is_link ? change->to_name : change->name);
-}
-
-static bool something_mounted(struct cache_names *names)
-{
-    ghost_mounts_update(&names->mounts, names->mount->device);
-    return names->mounts.count || names->mounts.unknown;
-}
-
-static void wait_expired(struct cache_names *names)
-{
-    if (expiry_wait(names->expiry, EXPIRE_MS))
-        return;
-    if (!something_mounted(names))
-        new_epoch(names->mount);
-    else if (!expiry_wait(names->expiry, PATIENT_MS))
-        log_line("a name that is gone may be seen until a call in its directory ends");
+    names->ticket = expiry_add(names->expiry, parent, name);
+    names->parents = mem_reserve(names->parents, &names->room, names->count + 1, sizeof *names->parents);
+    names->parents[names->count++] = parent;
 }
 
 /* Returns whether the change requires the kernel to look a cached name up again. */
@@ -98,38 +69,49 @@ static bool voids_name(const struct change *change, bool is_foreign)
 void cache_names_changed(struct cache_names *names, const struct changes *changes)
 {
     const bool is_foreign = changes->session != atomic_load(&names->mount->own_session);
-    bool any = false;
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
-        if (!voids_name(change, is_foreign) || !inodes_take_name(names->mount->inodes, change->id))
-            continue;
-        note_old_name(names, change);
-        any = true;
+        const bool is_link = change->kind == CHANGE_CREATE; /* The file's existing name expires. */
+        if (voids_name(change, is_foreign) && inodes_take_name(names->mount->inodes, change->id))
+            queue_name(names, is_link ? change->to_parent : change->parent, is_link ? change->to_name : change->name);
     }
-    if (any)
-        wait_expired(names);
 }
 
-void cache_names_replaced(struct cache_names *names)
+void cache_names_expire(struct cache_names *names, uint64_t id)
 {
-    if (!something_mounted(names))
-        new_epoch(names->mount);
+    struct node_stat stat;
+    const struct node *node = state_node(client_lock(names->mount->client), id);
+    if (node && id != names->mount->root && inodes_has_name(names->mount->inodes, id)) {
+        node_stat(node, &stat);
+        queue_name(names, stat.parent, node_name(node).at);
+    }
+    client_unlock(names->mount->client);
+}
+
+size_t cache_names_wait(struct cache_names *names, const uint64_t **directories)
+{
+    const size_t count = names->count && !expiry_wait(names->expiry, EXPIRE_MS) ? names->count : 0;
+    if (count)
+        atomic_store(&names->overdue, names->ticket);
+    names->count = 0;
+    *directories = names->parents;
+    return count;
+}
+
+uint64_t cache_names_overdue(struct cache_names *names, uint64_t ticket)
+{
+    ticket = ticket ? ticket : atomic_load(&names->overdue);
+    return ticket && expiry_sent(names->expiry) < ticket ? ticket : 0;
 }
 
 /* --- life --- */
 
 struct cache_names *cache_names_new(struct mount *mount)
 {
+    if (!mount->handover->expires_names)
+        return NULL;
     struct cache_names *names = mem_new(sizeof *names);
     names->mount = mount;
-    if (!mount->resumed)
-        mount->handover->epochs = new_epoch(mount);
-    else if (mount->handover->epochs)
-        cache_names_replaced(names);
-    if (!mount->handover->epochs) {
-        free(names);
-        return NULL;
-    }
     names->expiry = expiry_new(expire);
     if (expiry_start(names->expiry, mount))
         return names;
@@ -142,6 +124,6 @@ void cache_names_free(struct cache_names *names)
     if (!names)
         return;
     expiry_free(names->expiry);
-    ghost_mounts_free(&names->mounts);
+    free(names->parents);
     free(names);
 }

@@ -6,16 +6,19 @@
 
 struct cache_names;
 
-/* Returns NULL if the thread cannot start, or if the kernel cannot expire names without a lock (Linux before 6.16). No
+/* Returns NULL if the thread cannot start, or if the kernel cannot expire a name without dropping it. No
  * name may be cached then. */
 struct cache_names *cache_names_new(struct mount *mount);
 void cache_names_free(struct cache_names *names);
 
-/* Expires the names that an entry removed, if the kernel may have cached them. The client thread calls it. It returns
- * when that is done or after about EXPIRE_MS (PATIENT_MS more if something is mounted inside). */
+/* The client thread calls the next three. The first two queue names that the kernel may have cached: those that an
+ * entry has removed, and the present name of a znode. */
 void cache_names_changed(struct cache_names *names, const struct changes *changes);
-/* Expires all names. If something is mounted inside, it does nothing: only the names later reported as changed
- * expire. */
-void cache_names_replaced(struct cache_names *names);
+void cache_names_expire(struct cache_names *names, uint64_t id);
+/* Waits a moment for the queued names. If they are overdue then, it lends their directories, and returns how many. */
+size_t cache_names_wait(struct cache_names *names, const uint64_t **directories);
+
+/* Returns the ticket if its name has not expired yet, and else 0. Ticket 0 stands for the last overdue name. */
+uint64_t cache_names_overdue(struct cache_names *names, uint64_t ticket);
 
 #endif

@@ -33,7 +33,7 @@ struct inode {
     uint64_t doubted_ms; /* Since when it is unknown whether the kernel still has the inode, or 0 if it is known. */
     bool paged, attr_cached, attr_late;
     bool content_void;              /* The kernel has invalidated the cached size and times itself. */
-    uint64_t named;                 /* The value of inodes.names when its name was cached, or 0. */
+    bool name_cached;               /* The kernel may have cached its name. */
     uint64_t barred_ms[INODE_BARS]; /* Indexed by enum inode_bar. */
     struct staleness staleness;
     mode_t mode; /* The mode, owner and group of the last reply. `mode` is 0 before the first. */
@@ -58,8 +58,7 @@ struct inodes {
     struct handover *handover;
     bool inherits; /* This worker has taken over from a previous one. */
     struct inode *table;
-    uint64_t names; /* A generation number. Raising it clears all name marks. */
-    size_t doubts;  /* How many inodes have doubted_ms set. */
+    size_t doubts; /* How many inodes have doubted_ms set. */
     uint64_t *forgotten;
     size_t forgotten_count, forgotten_capacity;
     struct inode *removed;  /* list of the removed files whose content is kept, oldest first */

@@ -69,7 +69,7 @@ static void read_table(struct ghost_mounts *mounts, dev_t device)
             add_mine(&list, table);
     rewind(table->file);
     while (mountinfo_next(table))
-        for (const struct mine *mine = list; mine && table->device != device; mine = mine->next)
+        for (const struct mine *mine = list; mine; mine = mine->next)
             if (mine->id == table->parent)
                 add_path(mounts, mine, table);
     free_mine(list);
@@ -84,6 +84,12 @@ void ghost_mounts_update(struct ghost_mounts *mounts, dev_t device)
     }
     struct pollfd changed = {.fd = fileno(mounts->table.file), .events = POLLPRI};
     if (poll(&changed, 1, 0) > 0 || fresh)
+        read_table(mounts, device);
+}
+
+void ghost_mounts_of(struct ghost_mounts *mounts, pid_t pid, dev_t device)
+{
+    if (mountinfo_open(&mounts->table, pid))
         read_table(mounts, device);
 }
 

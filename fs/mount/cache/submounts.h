@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "fs/mount/base/mountinfo.h"
+#include "replica/os/mountinfo.h"
 
 struct mount;
 
@@ -21,6 +21,8 @@ struct ghost_mounts {
 /* Reads the table again if it has changed; the check takes 1 µs. Call it in the thread that owns `mounts`, because the
  * descriptor is that thread's. */
 void ghost_mounts_update(struct ghost_mounts *mounts, dev_t device);
+/* Reads the table of another process once, into a zeroed structure. It stays empty if /proc hides that table. */
+void ghost_mounts_of(struct ghost_mounts *mounts, pid_t pid, dev_t device);
 void ghost_mounts_free(struct ghost_mounts *mounts);
 /* Whether something is mounted on or below this znode. */
 bool ghost_mounts_below(const struct ghost_mounts *mounts, struct mount *mount, uint64_t id);

@@ -42,6 +42,9 @@ static void print_session(FILE *to, const struct client_info *info, const struct
 {
     figures_gauge(to, "mount_connected", "Whether the mount has a session, and a replica that carries it.",
                   info->state == CLIENT_CONNECTED);
+    figures_gauge(to, "mount_session_in_doubt",
+                  "Whether the session has outlasted its timeout, and is in its grace period.",
+                  info->state == CLIENT_IN_DOUBT);
     figures_gauge(to, "mount_session_remaining_seconds", "Until the session ends if no replica answers.",
                   info->remaining_ms > 0 ? (double)info->remaining_ms / 1e3 : 0);
     if (status)

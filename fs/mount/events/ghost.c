@@ -1,6 +1,7 @@
 /* This file decides which changes are announced, and as which events. */
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_dentry.h"
 #include "fs/mount/cache/inode_path.h"
@@ -28,7 +29,7 @@ bool ghosts_wanted(struct mount *mount, const struct ghost_change *change)
 static bool foreign(const struct mount *mount, const struct changes *changes, const struct change *change)
 {
     uint64_t session = mount->own_session;
-    if (changes->session && changes->session == session)
+    if (request_has_made(mount, changes))
         return change->kind == CHANGE_DATA || owners_removed(mount, changes->zxid);
     return !change->unborn || change->birth || (change->unborn_of == session && change->kind != CHANGE_CREATE);
 }
@@ -38,7 +39,7 @@ static bool foreign(const struct mount *mount, const struct changes *changes, co
  * file is not such a call. */
 static bool overtakes(const struct mount *mount, const struct changes *changes, const struct change *change)
 {
-    bool own = changes->session && changes->session == mount->own_session && !owners_removed(mount, changes->zxid);
+    bool own = request_has_made(mount, changes) && !owners_removed(mount, changes->zxid);
     return own && ((change->kind == CHANGE_CREATE && !change->birth) || change->kind == CHANGE_DELETE ||
                    change->kind == CHANGE_RENAME);
 }
@@ -184,7 +185,7 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     }
     bool replaced = change->kind == CHANGE_DELETE && change->replaced && next && next->kind == CHANGE_RENAME;
     struct ghost_change ghost = ghost_of(replaced ? next : change, changes->zxid);
-    ghost.own = changes->session && changes->session == ghosts->mount->own_session;
+    ghost.own = request_has_made(ghosts->mount, changes);
     if (!set_kind(replaced ? next : change, &ghost) || !set_root(ghosts->mount, &ghost))
         return 1;
     ghost.returns = ghost.kind == GHOST_CREATE && ghost.node_kind == KIND_DIRECTORY && !told &&

@@ -13,8 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/mount/base/mountinfo.h"
 #include "proto/base/memory.h"
+#include "replica/os/mountinfo.h"
 
 /* How long the mount may outlive its last copy in another namespace. */
 enum { LOOK_MS = 200 };

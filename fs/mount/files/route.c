@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
 #include "replica/os/clock.h"
@@ -176,7 +177,7 @@ void routes_changed(struct mount *mount, const struct changes *changes)
         origins_changed(mount, NULL, NULL);
         return;
     }
-    const bool own = changes->session && changes->session == atomic_load(&mount->own_session);
+    const bool own = request_has_made(mount, changes);
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
         if (change->kind == CHANGE_ATTR && mount->close_to_open && !own)

@@ -3,6 +3,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/holder.h"
 #include "proto/base/memory.h"
 
@@ -68,10 +69,11 @@ void held_lock_trim(struct locks *locks, struct held_lock *held_lock)
     lock_node_drop(locks, node);
 }
 
-int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t asker, struct lock_holders *holders)
+int lock_holders_note(struct locks *locks, const struct handle *handle, const struct op_lock *op,
+                      struct lock_holders *holders)
 {
-    *holders = (struct lock_holders){0};
-    int code = holders_note(locks->mount, asker, 0, ASKS, &holders->asker);
+    *holders = (struct lock_holders){.claim = claim_of_lock(locks->mount, op->id, op->space)};
+    int code = holders_note(locks->mount, (pid_t)op->pid, 0, ASKS, &holders->asker);
     if (code != ERR_TOO_MANY && handle->place.identity)
         code = holders_note(locks->mount, handle->mode.opener, handle->place.identity, ASKS, &holders->opener);
     if (code != ERR_TOO_MANY)
@@ -82,8 +84,8 @@ int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t as
 
 void lock_holders_drop(struct locks *locks, const struct lock_holders *holders)
 {
-    holders_drop(locks->mount, holders->asker, ASKS);
-    holders_drop(locks->mount, holders->opener, ASKS);
+    holders_drop(locks->mount, holders->asker, ASKS, 0);
+    holders_drop(locks->mount, holders->opener, ASKS, 0);
 }
 
 /* Returns whether the held_lock's handle also holds a lock for another owner. */
@@ -100,16 +102,16 @@ static bool holds_other(struct locks *locks, const struct held_lock *held_lock)
 
 static void give_up_holders(struct locks *locks, struct held_lock *held_lock)
 {
-    holders_drop(locks->mount, held_lock->holders.asker, HOLDS);
-    holders_drop(locks->mount, held_lock->holders.opener, HOLDS);
+    holders_drop(locks->mount, held_lock->holders.asker, HOLDS, held_lock->holders.claim);
+    holders_drop(locks->mount, held_lock->holders.opener, HOLDS, held_lock->holders.claim);
     held_lock->holders = (struct lock_holders){0};
 }
 
 void held_lock_grant(struct locks *locks, struct held_lock *held_lock, struct lock_holders *holders)
 {
     struct handover_handle *left = held_lock->handle->left;
-    holders_turn(locks->mount, holders->asker, HOLDS);
-    holders_turn(locks->mount, holders->opener, HOLDS);
+    holders_turn(locks->mount, holders->asker, HOLDS, holders->claim);
+    holders_turn(locks->mount, holders->opener, HOLDS, holders->claim);
     give_up_holders(locks, held_lock);
     held_lock->holders = *holders;
     *holders = (struct lock_holders){0};

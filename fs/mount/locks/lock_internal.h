@@ -34,6 +34,7 @@ struct lock_holders {
     /* The process that asked for the lock, and the file's opener. The opener is the real holder in a script that calls
      * `flock 9`. */
     uint64_t asker, opener;
+    uint64_t claim;
 };
 
 /* The locks that one owner holds on a znode through an open description, or may hold once its waits are answered. */
@@ -127,7 +128,8 @@ struct held_lock *held_locks_on(struct locks *locks, uint64_t id);
 struct wait *waits_on(struct locks *locks, uint64_t id);
 struct held_lock *held_lock_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
 /* Registers the asker and the opener before a lock is requested. Returns NO_LOCKS if there are too many holders. */
-int lock_holders_note(struct locks *locks, const struct handle *handle, pid_t asker, struct lock_holders *holders);
+int lock_holders_note(struct locks *locks, const struct handle *handle, const struct op_lock *op,
+                      struct lock_holders *holders);
 /* Undoes lock_holders_note for a lock that was never granted. */
 void lock_holders_drop(struct locks *locks, const struct lock_holders *holders);
 void held_lock_grant(struct locks *locks, struct held_lock *held_lock,

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/holder.h"
 #include "proto/base/memory.h"
 
@@ -38,10 +39,11 @@ static struct found find_all(struct mount *mount)
  * is still in its call, so its pid is valid. */
 static struct lock_holders find_holders(struct locks *locks, const struct handle *handle, const struct lock_info *info)
 {
-    struct lock_holders holders = {0};
+    struct lock_holders holders = {.claim = claim_of_lock(locks->mount, info->id, info->space)};
+    const struct op_lock op = lock_op_of(info);
     const struct handover_handle *left = handle->left;
     if (info->waiting)
-        lock_holders_note(locks, handle, (pid_t)info->pid, &holders);
+        lock_holders_note(locks, handle, &op, &holders);
     else if (left->asker && left->asker == (pid_t)info->pid)
         holders_note(locks->mount, left->asker, left->asker_identity, ASKS, &holders.asker);
     if (!info->waiting && handle->place.identity)

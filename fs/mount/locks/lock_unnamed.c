@@ -201,7 +201,7 @@ static void pass_on_held(struct locks *locks, struct handle *handle, const struc
 {
     struct lock_holders holders;
     struct op_lock op = lock_op_of(info);
-    if (lock_holders_note(locks, handle, (pid_t)info->pid, &holders) != ERR_OK)
+    if (lock_holders_note(locks, handle, &op, &holders) != ERR_OK)
         holders = (struct lock_holders){0};
     pthread_mutex_lock(&locks->mutex);
     held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);

@@ -314,7 +314,7 @@ void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, u
     struct locks *locks = handle->mount->locks;
     struct lock_holders holders;
     bool is_new;
-    int code = lock_holders_note(locks, handle, (pid_t)op->pid, &holders);
+    int code = lock_holders_note(locks, handle, op, &holders);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;

@@ -12,8 +12,10 @@ struct making {
     bool unborn, open_existing;
     const char *special; /* SPECIAL_FIFO, SPECIAL_SOCKET or NULL. */
     struct bytes data;
-    struct token_name name; /* Its tokens include those of the directory's policy. */
-    bool template;          /* The name that the kernel knows differs from the name in the tree. */
+    struct token_name name;   /* Its tokens include those of the directory's policy. */
+    bool template;            /* The name that the kernel knows differs from the name in the tree. */
+    struct lifetime demanded; /* What the tokens of the name itself ask for. */
+    uint64_t claim;           /* The lock or the ephemeral that the name may be (claim.h), or 0. */
     struct owning owning;
     struct trail trail;
 };

@@ -6,11 +6,13 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
+#include "fs/mount/ops/commit/announce.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/author.h"
+#include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
 
@@ -23,7 +25,7 @@ static int refusal(fuse_req_t req, const struct handle *handle)
         return ERR_SESSION_EXPIRED;
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
-    int code = mount_may_change(req);
+    int code = mount_may_claim(req, claim_of_lock(mount, handle->id, LOCK_FLOCK));
     if (code != ERR_OK)
         return code;
     const struct state *state = client_lock(mount->client);
@@ -67,6 +69,9 @@ static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_l
     struct op_lock named = *asked, *op = &named;
     uint64_t session = atomic_load(&mount->own_session);
     op->pid = (uint32_t)process_of(fuse_req_ctx(req)->pid);
+    struct process hidden;
+    if (!op->pid && process_identify(fuse_req_ctx(req)->pid, &hidden))
+        op->pid = (uint32_t)hidden.pid;
     op->command = (struct bytes){command, process_command((pid_t)op->pid, command)};
     if (unnamed_is(op->id) && !handle_lost(handle)) {
         unnamed_lock(handle, req, op);
@@ -97,14 +102,6 @@ static void ask_committed(struct call *call)
     submit_lock(call->handle, call->req, &call->lock);
 }
 
-/* Lets the call wait for the writes that the next holder must see. The caller holds the lock of the files. */
-static void await_writes(struct written *written, struct call *call)
-{
-    struct actor actor = {.family = family_of_thread(fuse_req_ctx(call->req)->pid)};
-    files_trace_foreign(call->mount, NULL, &actor.family);
-    written_announce(written, &(struct announcement){.releases = true}, &actor, &call->waiter);
-}
-
 /* The path of the open is checked before a lock is taken, because the handle may move to another file. A shared lock
  * in place of an exclusive one lets readers in, as an unlock does. Takes over the handle's lock and reference. */
 static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock *op)
@@ -124,7 +121,7 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     call->again = ask_committed;
     struct written *written = files_lock(mount);
     if (releases)
-        await_writes(written, call);
+        announce_release(written, call);
     if (handle->origin && written_descriptor_facts(handle->descriptor).error)
         call->waiter.code = written_report(written, handle->descriptor);
     written_confirm(written, handle->descriptor, &call->waiter);
@@ -160,7 +157,7 @@ static void unlock(struct handle *handle, fuse_req_t req, const struct op_unlock
     call->unlock = *op;
     call->waiter.final = true;
     pthread_mutex_unlock(&handle->lock);
-    await_writes(files_lock(call->mount), call);
+    announce_release(files_lock(call->mount), call);
     commits_await(call);
 }
 

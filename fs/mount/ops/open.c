@@ -14,6 +14,8 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/author.h"
+#include "fs/mount/processes/claim.h"
+#include "fs/mount/processes/fence.h"
 
 /* Checks that the file may be opened, and gives the caller a reference to its data. A removed file can still be read.
  * It is opened for writing only if the path is current: the file was then removed during the call, which can happen on
@@ -112,12 +114,26 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
     return code;
 }
 
+/* A fenced caller may have to open a lost lock's file for writing before it can lock it. The open changes nothing. */
+static int may_open_to_write(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    struct node_stat stat;
+    if (fence_check(req) == ERR_OK || mount->read_only)
+        return mount_writable(mount);
+    const uint64_t id = control_is(opening->ino) ? control_id(opening->ino) : znode_of(mount, opening->ino);
+    if (mount_stat(mount, id, &stat) != ERR_OK || ((opening->fi.flags & O_TRUNC) && stat.size))
+        return ERR_SESSION_EXPIRED;
+    opening->fi.flags &= ~O_TRUNC;
+    return mount_may_claim(req, claim_of_lock(mount, id, LOCK_FLOCK));
+}
+
 int open_handle(fuse_req_t req, struct opening *opening, struct visit *visit)
 {
     struct mount *mount = mount_of(req);
     struct data *data = NULL;
     bool writes = open_writes(opening->fi.flags), removed = false;
-    int code = writes && !opening->made ? mount_may_change(req) : ERR_OK;
+    int code = writes && !opening->made ? may_open_to_write(req, opening) : ERR_OK;
     if (code == ERR_OK && writes && control_is(opening->ino))
         code = control_writable(control_kind(opening->ino)) ? ERR_OK : ERR_ACCESS;
     content_pin(mount, opening->ino);

@@ -24,6 +24,7 @@
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/open.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "replica/state/base/acl.h"
@@ -188,8 +189,9 @@ static void open_judged(fuse_req_t req, const struct opening *opening)
 {
     const struct op_set_attr nothing = {.at = {.id = znode_of(mount_of(req), opening->ino)},
                                         .aversion = NO_VERSION_CHECK};
-    call_submit(carry(call_new(req, finish_round_trip), opening),
-                &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
+    struct call *call = carry(call_new(req, finish_round_trip), opening);
+    call->claim = claim_of_lock(call->mount, nothing.at.id, LOCK_FLOCK);
+    call_submit(call, &(struct request){.kind = OP_SET_ATTR, .set_attr = nothing});
 }
 
 static bool may_be_joined(struct mount *mount, fuse_ino_t ino, bool empties)

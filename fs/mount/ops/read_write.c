@@ -282,7 +282,9 @@ void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t 
     struct handle *handle = handle_at(req, fi, offset);
     if (!handle)
         return;
-    const int code = allocate_range(handle, req, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
+    int code = fence_check(req);
+    if (code == ERR_OK)
+        code = allocate_range(handle, req, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
     handle_unlock(handle);
     commits_run(mount_of(req));
     if (code != ERR_OK)

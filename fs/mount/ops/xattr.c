@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "fs/client/text/lease_text.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/unnamed.h"
@@ -17,6 +18,7 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/processes/fence.h"
 #include "fs/mount/versions/versions.h"
 
 #define USER    "user."
@@ -97,6 +99,24 @@ static int xattrs_of(struct mount *mount, fuse_ino_t ino, struct node_stat *stat
                            : inode_xattrs(mount, znode_of(mount, ino), stat, xattrs);
 }
 
+static void reply_lease(fuse_req_t req, fuse_ino_t ino, size_t size)
+{
+    struct mount *mount = mount_of(req);
+    struct client_info info;
+    struct node_stat stat;
+    char text[LEASE_TEXT_BYTES];
+    mount_info(mount, &info);
+    const bool is_lost = info.state == CLIENT_EXPIRED || fence_check(req) != ERR_OK;
+    struct lease lease = {.remaining_ms = is_lost || info.remaining_ms < 0 ? 0 : (uint32_t)info.remaining_ms,
+                          .timeout_ms = info.session_timeout_ms};
+    memcpy(lease.cluster, info.cluster, sizeof lease.cluster);
+    if (!is_lost && !version_is(ino) &&
+        mount_stat(mount, control_is(ino) ? control_id(ino) : znode_of(mount, ino), &stat) != ERR_OK)
+        reply_code(req, ERR_NO_NODE);
+    else
+        reply_xattr(req, text, lease_format(&lease, text), size);
+}
+
 static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct node_stat stat;
@@ -133,6 +153,10 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct mount *mount = mount_of(req);
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
+    if (!strcmp(name, LEASE_XATTR)) {
+        reply_lease(req, ino, size);
+        return;
+    }
     if (control_is(ino) || !has_prefix(name, VIRTUAL) || mount_ghost(mount, req) ||
         !view_lacks(mount, id, NEED_NAMES)) {
         read_xattr(req, ino, name, size);

@@ -6,13 +6,17 @@
  * the processes that asked for something that was lost, or opened the locked file. It holds those that inherited a lock
  * (inherited.h), unless pactfs as a whole was killed: the next pactfs cannot tell them from others that have the file
  * open. It also holds all their descendants at the time of the loss, so that these stay fenced when their ancestors
- * die. A process escapes if it is created later, then leaves its process group and loses its parents. */
+ * die. A process escapes if it is created later, then leaves its process group and loses its parents.
+ *
+ * A process that was started after the loss may take the lost claim (claim.h) again. It is not fenced while it holds
+ * that claim, and neither are its descendants. The lock of the holders is taken under the lock of the table. */
 #ifndef PACT_FENCE_H
 #define PACT_FENCE_H
 
 #include "fs/mount/base/mount.h"
 
 struct fence;
+struct job_leader;
 
 struct fenced {
     uint64_t key; /* Its key in the record (record.h). */
@@ -20,6 +24,7 @@ struct fenced {
     pid_t group;    /* Its process group, or 0 if there is none or the group is empty. */
     int pidfd;      /* -1 once the process has died. Its group may live on. */
     uint64_t noted; /* A time (process_now) at which it was alive. 0 means now. */
+    uint64_t claim; /* What it has lost, or 0. */
     bool told;      /* It has been sent the fence's signal, if one is set. */
 };
 
@@ -34,18 +39,23 @@ bool fence_sees(struct mount *mount, pid_t tid);
  * open through which one of them held a lock. */
 void fence_unseen(struct mount *mount);
 
-/* Fences these processes and their descendants, and takes over their pidfds. The client thread calls it before a new
- * session begins. */
+/* Fences these processes and their descendants, and borrows their pidfds. Call it before a new session begins. */
 void fence_add(struct mount *mount, const struct fenced *list, size_t count);
-/* Fences the surviving holders of a pactfs that was killed here (record.h). Call it before the client closes that
+/* Sends the signal to the processes that fence_add would fence. */
+void fence_warn(struct mount *mount, const struct fenced *list, size_t count);
+/* Fences the members of a dead owner's own process group that it has started since it got its node. */
+void fence_orphans(struct mount *mount, const struct job_leader *owner, uint64_t claim);
+/* Fences the surviving holders of the last pactfs here (record.h). Call it before the client closes that
  * pactfs's session. */
 void fence_previous(struct mount *mount);
 /* Fences again the processes that were fenced when the previous worker was killed. Call it before serving anything. */
 void fence_restore(struct mount *mount);
-/* Returns whether the process of thread `tid` is fenced. It is cheap as long as nobody is. */
-bool fence_holds(struct mount *mount, pid_t tid);
+/* Returns whether the process of thread `tid` is fenced. It is cheap as long as nobody is. `claim` is what the
+ * call is a step to take, or 0. */
+bool fence_holds(struct mount *mount, pid_t tid, uint64_t claim);
 /* Returns SESSION_EXPIRED if the caller is fenced, else ERR_OK. */
 int fence_check(fuse_req_t req);
+int fence_check_claim(fuse_req_t req, uint64_t claim);
 /* Forgets dead processes and returns whether any entry is left. It runs in the holders' thread. */
 bool fence_sweep(struct mount *mount);
 uint64_t fence_count(struct mount *mount); /* processes and groups in the table */

@@ -1,12 +1,15 @@
 #include "fs/mount/processes/holder.h"
 
+#include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 #include <uthash.h>
+#include <utlist.h>
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
@@ -23,6 +26,13 @@ enum {
     SWEEP_MS = 1000, /* between checks for fenced processes that have died */
 };
 
+/* The holdings of one claim, which are one line of the record. */
+struct claimed {
+    uint64_t claim, key;
+    unsigned counts[ASKS];
+    struct claimed *next;
+};
+
 struct holder {
     uint64_t key;
     pid_t pid, group;
@@ -31,6 +41,7 @@ struct holder {
     bool by_number; /* it is in `by_pid` */
     uint64_t noted; /* process_now() when it was known to live */
     unsigned counts[HOLDINGS];
+    struct claimed *claims; /* The oldest comes first. Those beyond LIMIT_CLAIMS count as claim 0. */
     UT_hash_handle hh;
     UT_hash_handle hh_pid;
 };
@@ -80,13 +91,17 @@ static void take_number(struct holders *holders, struct holder *holder)
 static void holder_on_process_death(struct holders *holders, struct holder *holder)
 {
     take_number(holders, holder);
-    if (holder->pidfd >= 0)
-        close(holder->pidfd); /* and out of the epoll set */
+    if (holder->pidfd >= 0) {
+        epoll_ctl(holders->epoll, EPOLL_CTL_DEL, holder->pidfd, NULL); /* A duplicate would keep it in the set. */
+        close(holder->pidfd);
+    }
     holder->pidfd = -1;
 }
 
 static void holder_drop(struct holders *holders, struct holder *holder)
 {
+    struct claimed *claimed, *next;
+    LL_FOREACH_SAFE(holder->claims, claimed, next) free(claimed);
     holder_on_process_death(holders, holder);
     HASH_DELETE(hh, holders->by_key, holder);
     holders->noted -= is_noted(holder);
@@ -131,29 +146,60 @@ static int holder_add(struct holders *holders, const struct process *process, in
 }
 
 /* Returns the group that is fenced even if the process has died, or 0. */
-static pid_t bereaved_group(const struct holder *holder)
+static pid_t bereaved_group(const struct holder *holder, const struct claimed *claimed)
 {
-    return holder->counts[HOLDS] ? holder->group : 0;
+    return claimed->counts[HOLDS] ? holder->group : 0;
 }
 
-static void put_on_record(struct holders *holders, const struct holder *holder)
+static struct claimed *find_claim(const struct holder *holder, uint64_t claim)
 {
-    record_add(holders->mount->record,
-               &(struct record_holder){holder->key, holder->pid, bereaved_group(holder), holder->noted});
+    struct claimed *claimed;
+    LL_SEARCH_SCALAR(holder->claims, claimed, claim, claim);
+    return claimed;
+}
+
+static struct claimed *add_claim(struct holders *holders, struct holder *holder, uint64_t claim)
+{
+    struct claimed *claimed;
+    size_t claims;
+    LL_COUNT(holder->claims, claimed, claims);
+    claim = claims < LIMIT_CLAIMS ? claim : 0;
+    claimed = find_claim(holder, claim);
+    if (claimed)
+        return claimed;
+    claimed = mem_new(sizeof *claimed);
+    *claimed = (struct claimed){.claim = claim, .key = ++holders->last_key};
+    LL_APPEND(holder->claims, claimed);
+    return claimed;
+}
+
+static void count_claim(struct holders *holders, struct holder *holder, enum holding holding, uint64_t claim, int step)
+{
+    struct record *record = holders->mount->record;
+    struct claimed *claimed = step > 0 ? add_claim(holders, holder, claim) : find_claim(holder, claim);
+    if (step < 0 && !(claimed && claimed->counts[holding]))
+        claimed = find_claim(holder, 0);
+    assert(claimed && (step > 0 || claimed->counts[holding]));
+    claimed->counts[holding] += (unsigned)step;
+    if (!claimed->counts[HOLDS] && !claimed->counts[MADE]) {
+        record_remove(record, claimed->key);
+        LL_DELETE(holder->claims, claimed);
+        free(claimed);
+    } else if (claimed->counts[holding] == (step > 0)) {
+        record_add(record, &(struct record_holder){claimed->key, holder->pid, bereaved_group(holder, claimed),
+                                                   holder->noted, claimed->claim});
+    }
 }
 
 /* Adds `step` to one of the holder's counts. This may free the holder. */
-static void count(struct holders *holders, struct holder *holder, enum holding holding, int step)
+static void count(struct holders *holders, struct holder *holder, enum holding holding, uint64_t claim, int step)
 {
     bool noted = is_noted(holder), held = holds_any(holder);
-    pid_t group = bereaved_group(holder);
     holder->counts[holding] += (unsigned)step;
     holders->noted += (size_t)is_noted(holder) - noted;
     holders->holding += (size_t)holds_any(holder) - held;
-    if (holds_any(holder) && (!held || group != bereaved_group(holder)))
-        put_on_record(holders, holder);
-    else if (held && !holds_any(holder))
-        record_remove(holders->mount->record, holder->key);
+    if (holding != ASKS)
+        count_claim(holders, holder, holding, claim, step);
     if (!is_noted(holder) && (holder->pidfd < 0 || HASH_COUNT(holders->by_key) - holders->noted > IDLE))
         holder_drop(holders, holder);
 }
@@ -164,7 +210,7 @@ static int holder_note(struct holders *holders, struct holder *holder, enum hold
 {
     if (!is_noted(holder) && holders->noted >= holders->limit)
         return ERR_TOO_MANY;
-    count(holders, holder, holding, 1);
+    count(holders, holder, holding, 0, 1);
     *key = holder->key;
     return ERR_OK;
 }
@@ -209,7 +255,7 @@ int holders_note(struct mount *mount, pid_t tid, uint64_t identity, enum holding
     *key = 0;
     if (tid > 0 && note_known(mount->holders, tid, identity, holding, key, &code))
         return code;
-    if (!process_read(tid, &process))
+    if (!process_identify(tid, &process))
         return ERR_INVALID;
     int pidfd = process_open(process.pid);
     if (pidfd < 0)
@@ -221,7 +267,7 @@ int holders_note(struct mount *mount, pid_t tid, uint64_t identity, enum holding
     return holders_note_process(mount, &process, pidfd, holding, key);
 }
 
-void holders_drop(struct mount *mount, uint64_t key, enum holding holding)
+void holders_drop(struct mount *mount, uint64_t key, enum holding holding, uint64_t claim)
 {
     struct holders *holders = mount->holders;
     if (!key)
@@ -229,20 +275,29 @@ void holders_drop(struct mount *mount, uint64_t key, enum holding holding)
     pthread_mutex_lock(&holders->lock);
     struct holder *holder = holder_find(holders, key);
     if (holder && holder->counts[holding])
-        count(holders, holder, holding, -1);
+        count(holders, holder, holding, claim, -1);
     pthread_mutex_unlock(&holders->lock);
 }
 
-void holders_turn(struct mount *mount, uint64_t key, enum holding to)
+void holders_turn(struct mount *mount, uint64_t key, enum holding to, uint64_t claim)
 {
     struct holders *holders = mount->holders;
     pthread_mutex_lock(&holders->lock);
     struct holder *holder = key ? holder_find(holders, key) : NULL;
     if (holder && holder->counts[ASKS]) {
-        count(holders, holder, to, 1);
-        count(holders, holder, ASKS, -1);
+        count(holders, holder, to, claim, 1);
+        count(holders, holder, ASKS, 0, -1);
     }
     pthread_mutex_unlock(&holders->lock);
+}
+
+bool holders_have_claim(struct mount *mount, pid_t pid, uint64_t claim)
+{
+    pthread_mutex_lock(&mount->holders->lock);
+    const struct holder *holder = find_living(mount->holders, pid);
+    const bool has = holder && find_claim(holder, claim);
+    pthread_mutex_unlock(&mount->holders->lock);
+    return has;
 }
 
 bool holders_alive(struct mount *mount, uint64_t key)
@@ -286,28 +341,65 @@ uint64_t holders_new_key(struct mount *mount)
 
 /* --- the end of a session --- */
 
-void holders_lose(struct mount *mount)
+enum loss { LOSS_OF_SESSION, LOSS_BY_UNMOUNT, LOSS_IN_DOUBT };
+
+/* An entry for each claim. The entries of a holder follow each other, and share one pidfd, which the list owns. */
+struct losers {
+    struct fenced *list;
+    size_t count, room;
+};
+
+static void add_loser(struct losers *losers, const struct holder *holder)
+{
+    const int pidfd = holder->pidfd >= 0 ? fcntl(holder->pidfd, F_DUPFD_CLOEXEC, 0) : -1;
+    for (const struct claimed *claimed = holder->claims; claimed; claimed = claimed->next) {
+        losers->list = mem_reserve(losers->list, &losers->room, losers->count + 1, sizeof *losers->list);
+        losers->list[losers->count++] = (struct fenced){.key = claimed->key,
+                                                        .pid = holder->pid,
+                                                        .group = bereaved_group(holder, claimed),
+                                                        .pidfd = pidfd,
+                                                        .claim = claimed->claim};
+    }
+}
+
+static void tell_loss(struct mount *mount, enum loss loss)
 {
     struct holders *holders = mount->holders;
     struct holder *holder, *next;
+    struct losers losers = {0};
     pthread_mutex_lock(&holders->lock);
-    struct fenced *lost = mem_array(holders->holding + 1, sizeof *lost);
-    size_t lost_count = 0;
     HASH_ITER(hh, holders->by_key, holder, next)
     {
-        if (!holds_any(holder))
-            continue;
-        lost[lost_count++] = (struct fenced){
-            .key = holder->key, .pid = holder->pid, .group = bereaved_group(holder), .pidfd = holder->pidfd};
-        if (holder->pidfd >= 0) /* the fence takes over the pidfd */
-            epoll_ctl(holders->epoll, EPOLL_CTL_DEL, holder->pidfd, NULL);
-        take_number(holders, holder);
-        holder->pidfd = -1;
-        holder_drop(holders, holder);
+        const bool loses = loss == LOSS_BY_UNMOUNT ? holder->counts[HOLDS] : holds_any(holder);
+        if (loses)
+            add_loser(&losers, holder);
+        if (loses && loss != LOSS_IN_DOUBT)
+            holder_drop(holders, holder);
     }
     pthread_mutex_unlock(&holders->lock);
-    fence_add(mount, lost, lost_count);
-    free(lost);
+    (loss == LOSS_IN_DOUBT ? fence_warn : fence_add)(mount, losers.list, losers.count);
+    for (size_t i = 0; i < losers.count; i++) {
+        if (loss != LOSS_IN_DOUBT) /* The fence has lines of its own. */
+            record_remove(mount->record, losers.list[i].key);
+        if (losers.list[i].pidfd >= 0 && (i == 0 || losers.list[i].pidfd != losers.list[i - 1].pidfd))
+            close(losers.list[i].pidfd);
+    }
+    free(losers.list);
+}
+
+void holders_lose(struct mount *mount)
+{
+    tell_loss(mount, LOSS_OF_SESSION);
+}
+
+void holders_unmount(struct mount *mount)
+{
+    tell_loss(mount, LOSS_BY_UNMOUNT);
+}
+
+void holders_warn(struct mount *mount)
+{
+    tell_loss(mount, LOSS_IN_DOUBT);
 }
 
 /* --- the thread --- */

@@ -42,15 +42,21 @@ int holders_note(struct mount *mount, pid_t tid, uint64_t identity, enum holding
 /* Works like holders_note for a process with an open pidfd, and takes over the pidfd. */
 int holders_note_process(struct mount *mount, const struct process *process, int pidfd, enum holding holding,
                          uint64_t *key);
-/* Turns one ASKS of the holder into `to`, once the request has succeeded. */
-void holders_turn(struct mount *mount, uint64_t key, enum holding to);
-/* Releases one holding. It ignores key 0 and keys whose session has been lost. */
-void holders_drop(struct mount *mount, uint64_t key, enum holding holding);
+/* Turns one ASKS of the holder into `to`, once the request has succeeded. `claim` is as in claim.h. */
+void holders_turn(struct mount *mount, uint64_t key, enum holding to, uint64_t claim);
+/* Releases one holding. It ignores key 0 and keys whose session has been lost. The claim is 0 unless
+ * holders_turn has got one. */
+void holders_drop(struct mount *mount, uint64_t key, enum holding holding, uint64_t claim);
+bool holders_have_claim(struct mount *mount, pid_t pid, uint64_t claim);
 bool holders_alive(struct mount *mount, uint64_t key);
 pid_t holders_process(struct mount *mount, uint64_t key, uint64_t *identity); /* Returns 0 if no holder has that key. */
 uint64_t holders_count(struct mount *mount);                                  /* processes that hold something */
 
-/* Fences all holders, because the session is lost with all that they held. It runs in the client thread. */
+/* Fences all holders, because the session is lost with all that they held. */
 void holders_lose(struct mount *mount);
+/* Does the same for an unmount, which spares the processes that have only made an ephemeral. */
+void holders_unmount(struct mount *mount);
+/* Only sends them the signal of the fence, because the session is in doubt. */
+void holders_warn(struct mount *mount);
 
 #endif

@@ -94,6 +94,8 @@ enum answer inquire_by_path(pid_t tid);
 enum answer inquire_fails_if_stale(pid_t tid);
 /* Does the call create the name that it looks up? Unknown: yes, so that each use of a template makes a new node. */
 enum answer inquire_creates(pid_t tid);
+/* Does the call follow a path without locking a directory? Unknown: it waits only briefly for overdue names. */
+enum answer inquire_only_looks(pid_t tid);
 /* Does the call open or execute a file? It sets *flags to the flags that the OPEN request may have. Unknown: the call
  * is taken for an open for reading, which the kernel will not repeat. */
 enum answer inquire_opens(pid_t tid, int *flags);

@@ -18,6 +18,7 @@ enum {
     CALL_FCHMODAT2 = 452,
     CALL_SETXATTRAT = 463,
     CALL_REMOVEXATTRAT = 466,
+    CALL_NEWEST = 469,
 };
 
 struct system_call {
@@ -166,10 +167,42 @@ enum answer inquire_fails_if_stale(pid_t tid)
 enum answer inquire_creates(pid_t tid)
 {
     struct system_call call;
-    if (!read_native_call(tid, &call))
+    if (!read_native_call(tid, &call) || call.number < 0 || call.number > CALL_NEWEST)
         return ANSWER_UNKNOWN;
     const int flags = open_flags_of(&call);
     return answer_if(makes_name(&call) || renames(&call) || (flags >= 0 && (flags & O_CREAT)));
+}
+
+static bool only_looks(const struct system_call *call)
+{
+    switch (call->number) {
+#ifdef SYS_access
+    case SYS_access:
+    case SYS_readlink:
+    case SYS_stat:
+    case SYS_lstat:
+#endif
+#ifdef SYS_newfstatat
+    case SYS_newfstatat:
+#endif
+    case SYS_statx:
+    case SYS_faccessat:
+    case SYS_faccessat2:
+    case SYS_readlinkat:
+    case SYS_getxattr:
+    case SYS_lgetxattr:
+    case SYS_chdir:
+    case SYS_inotify_add_watch:
+        return true;
+    default:
+        return open_flags_of(call) >= 0 && !(open_flags_of(call) & O_CREAT);
+    }
+}
+
+enum answer inquire_only_looks(pid_t tid)
+{
+    struct system_call call;
+    return read_native_call(tid, &call) ? answer_if(only_looks(&call)) : ANSWER_UNKNOWN;
 }
 
 enum answer inquire_opens(pid_t tid, int *flags)

@@ -1,5 +1,6 @@
 #include "fs/mount/processes/owner.h"
 
+#include <linux/capability.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
@@ -8,6 +9,8 @@
 #include <utlist.h>
 
 #include "fs/mount/base/handover.h"
+#include "fs/mount/processes/claim.h"
+#include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/process.h"
@@ -19,8 +22,10 @@ enum { RETRY_MS = 50 };
 /* A znode that a process owns or has made. */
 struct owned {
     uint64_t id;
-    bool stays;                  /* it does not end with the process */
-    uint64_t key;                /* of the holder, counted once for this */
+    bool stays;   /* it does not end with the process */
+    uint64_t key; /* of the holder, counted once for this */
+    uint64_t claim;
+    struct job_leader leader;
     struct owner *owner;         /* whose death ends it */
     bool in_flight;              /* its removal is under way */
     struct handover_owned *left; /* for the next worker; NULL: there was no room */
@@ -72,14 +77,18 @@ struct owners *owners_new(struct handover *handover)
 
 /* Saves a node in the handover, or returns NULL if there is no room. Nodes owned by a process may use every slot, other
  * ephemerals at most half. */
-static struct handover_owned *note_owned(struct owners *owners, uint64_t id, pid_t pid, uint64_t identity, bool stays)
+static struct handover_owned *note_owned(struct owners *owners, uint64_t id, pid_t pid, uint64_t identity,
+                                         const struct owning *owning)
 {
+    const bool stays = owning->stays;
     if (owners->free_count <= (stays ? HANDOVER_OWNED / 2 : 0))
         return NULL;
     struct handover_owned *left = &owners->handover->owned[owners->free[--owners->free_count]];
     left->pid = pid;
     left->stays = stays;
     left->identity = identity;
+    left->claim = owning->claim;
+    left->leader = owning->leader;
     atomic_store(&left->id, id);
     return left;
 }
@@ -108,10 +117,13 @@ static struct owner *find_owner(struct owners *owners, uint64_t key)
     return owner;
 }
 
-static void owned_add(struct owners *owners, uint64_t key, uint64_t id, bool stays, struct handover_owned *left)
+static void owned_add(struct owners *owners, const struct owning *owning, uint64_t id, struct handover_owned *left)
 {
+    const uint64_t key = owning->key;
+    const bool stays = owning->stays;
     struct owned *owned = mem_new(sizeof *owned);
-    *owned = (struct owned){.id = id, .stays = stays, .key = key, .left = left};
+    *owned = (struct owned){
+        .id = id, .stays = stays, .key = key, .claim = owning->claim, .leader = owning->leader, .left = left};
     if (!stays)
         owners->hanging++;
     HASH_ADD(hh, owners->nodes, id, sizeof owned->id, owned);
@@ -136,7 +148,7 @@ static enum holding holding_of(bool stays)
 static struct owning owned_take_out(struct owners *owners, struct owned *owned)
 {
     struct owner *owner = owned->owner;
-    struct owning noted = {.key = owned->key, .stays = owned->stays};
+    struct owning noted = {.key = owned->key, .stays = owned->stays, .claim = owned->claim};
     give_back(owners, owned->left);
     if (!owned->stays)
         owners->hanging--;
@@ -152,7 +164,7 @@ static struct owning owned_take_out(struct owners *owners, struct owned *owned)
 
 static void drop_owning(struct mount *mount, const struct owning *noted)
 {
-    holders_drop(mount, noted->key, holding_of(noted->stays));
+    holders_drop(mount, noted->key, holding_of(noted->stays), noted->claim);
 }
 
 static void owned_clear(struct owners *owners)
@@ -251,13 +263,25 @@ static void submit_removal(struct mount *mount, struct removal *removal)
     free(ops);
 }
 
+static bool is_kept_by_lock(struct mount *mount, uint64_t id)
+{
+    struct node_stat stat;
+    struct lock_info info;
+    bool is_locked = false;
+    const struct state *state = client_lock(mount->client);
+    for (struct lock_walk walk = {.id = id}; !is_locked && state_lock_next(state, &walk, &info) && !info.waiting;)
+        is_locked = info.session == atomic_load(&mount->own_session);
+    client_unlock(mount->client);
+    return is_locked && mount_stat(mount, id, &stat) == ERR_OK && stat.kind == KIND_DIRECTORY;
+}
+
 /* Collects as many of an owner's nodes as one transaction can remove. Returns false if there are none. */
-static bool collect(struct owner *owner, struct removal *removal)
+static bool collect(struct mount *mount, struct owner *owner, struct removal *removal)
 {
     struct owned *owned;
     DL_FOREACH(owner->nodes, owned)
     {
-        if (owned->stays || owned->in_flight || (owned->alone && removal->count))
+        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || is_kept_by_lock(mount, owned->id))
             continue;
         owned->in_flight = true;
         removal->ids[removal->count++] = owned->id;
@@ -278,7 +302,7 @@ static bool remove_some(struct mount *mount)
     pthread_mutex_lock(&owners->lock);
     HASH_ITER(hh, owners->owners, owner, next)
     {
-        some = !owners->retry_ms && owner->dead && collect(owner, removal);
+        some = !owners->retry_ms && owner->dead && collect(mount, owner, removal);
         if (some)
             break;
     }
@@ -308,11 +332,26 @@ static bool forget_made(struct mount *mount, uint64_t key)
     return owned;
 }
 
+/* Once the node has gone, another process can take the place of the job. */
+static void fence_job(struct mount *mount, uint64_t key)
+{
+    struct owning job = {0};
+    pthread_mutex_lock(&mount->owners->lock);
+    const struct owner *owner = find_owner(mount->owners, key);
+    for (const struct owned *owned = owner ? owner->nodes : NULL; owned && !job.leader.pid; owned = owned->next)
+        if (owned->leader.pid && !is_kept_by_lock(mount, owned->id))
+            job = (struct owning){.claim = owned->claim, .leader = owned->leader};
+    pthread_mutex_unlock(&mount->owners->lock);
+    if (job.leader.pid)
+        fence_orphans(mount, &job.leader, job.claim);
+}
+
 void owners_on_process_death(struct mount *mount, uint64_t key)
 {
     struct owners *owners = mount->owners;
     while (forget_made(mount, key))
         continue;
+    fence_job(mount, key);
     pthread_mutex_lock(&owners->lock);
     struct owner *owner = find_owner(owners, key);
     if (owner)
@@ -340,7 +379,7 @@ bool owners_retry(struct mount *mount)
 
 /* --- from creates and renames --- */
 
-int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *owning)
+int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, struct owning *owning)
 {
     struct mount *mount = mount_of(req);
     pid_t tid = fuse_req_ctx(req)->pid, pid;
@@ -348,6 +387,7 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
     if (!tokens->lifetime.ephemeral)
         return ERR_OK;
     owning->stays = !tokens->owner;
+    owning->claim = claim_of_node(at, &tokens->lifetime);
     if (!fence_sees(mount, tid))
         return ERR_OK; /* the node gets no owner */
     if (!tokens->owner_number) {
@@ -360,13 +400,26 @@ int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *ownin
         return code;
     code = process_read(pid, &process) && !process_ended(pidfd) ? ERR_OK : ERR_INVALID;
     uid_t uid = fuse_req_ctx(req)->uid;
-    if (code == ERR_OK && uid != 0 && uid != process.uid)
+    if (code == ERR_OK && uid != 0 && uid != process.uid &&
+        !process_is_capable(tid, CAP_KILL, process.uid, process.gid))
         code = ERR_NOT_PERMITTED; /* the process would be fenced, with all its descendants */
+    if (code == ERR_OK && fence_holds(mount, pid, owning->claim))
+        code = ERR_SESSION_EXPIRED;
     if (code != ERR_OK) {
         close(pidfd);
         return code;
     }
+    owning->leader = (struct job_leader){pid, process.parent, fdtables_newest_pid(mount->fdtables)};
     return holders_note_process(mount, &process, pidfd, ASKS, &owning->key);
+}
+
+bool owner_has(struct mount *mount, const struct owning *owning, const struct node_stat *stat)
+{
+    pthread_mutex_lock(&mount->owners->lock);
+    const struct owned *owned = owned_find(mount->owners, stat->id);
+    const uint64_t key = owned && !owned->stays ? owned->key : 0;
+    pthread_mutex_unlock(&mount->owners->lock);
+    return stat->ephemeral_owner == atomic_load(&mount->own_session) && key == (owning->stays ? 0 : owning->key);
 }
 
 /* Returns whether the request created or renamed an ephemeral that may still exist. */
@@ -390,16 +443,16 @@ void owner_settle(struct mount *mount, struct owning *owning, const struct resul
         return;
     owning->key = 0;
     if (!gave_life(mount, &noted, result)) {
-        holders_drop(mount, noted.key, ASKS);
+        holders_drop(mount, noted.key, ASKS, 0);
         return;
     }
-    holders_turn(mount, noted.key, holding_of(noted.stays));
+    holders_turn(mount, noted.key, holding_of(noted.stays), noted.claim);
     pid_t pid = holders_process(mount, noted.key, &identity);
     pthread_mutex_lock(&owners->lock);
     struct owned *old = owned_find(owners, id);
     if (old)
         before = owned_take_out(owners, old);
-    owned_add(owners, noted.key, id, noted.stays, note_owned(owners, id, pid, identity, noted.stays));
+    owned_add(owners, &noted, id, note_owned(owners, id, pid, identity, &noted));
     pthread_mutex_unlock(&owners->lock);
     drop_owning(mount, &before);
     if (!holders_alive(mount, noted.key))
@@ -420,7 +473,8 @@ static bool is_ours(struct mount *mount, uint64_t id)
 static uint64_t find_holder(struct mount *mount, const struct handover_owned *left)
 {
     uint64_t key;
-    holders_note(mount, left->pid, left->identity, holding_of(left->stays), &key);
+    holders_note(mount, left->pid, left->identity, ASKS, &key);
+    holders_turn(mount, key, holding_of(left->stays), left->claim);
     return key;
 }
 
@@ -430,15 +484,16 @@ static void restore_owned(struct mount *mount, struct handover_owned *left)
     uint64_t id = atomic_load(&left->id);
     bool ours = is_ours(mount, id), stays = left->stays;
     uint64_t holder = ours ? find_holder(mount, left) : 0, key = holder ? holder : holders_new_key(mount);
+    const struct owning owning = {.key = key, .stays = stays, .claim = left->claim, .leader = left->leader};
     pthread_mutex_lock(&owners->lock);
     bool needless = !ours || owned_find(owners, id); /* gone, or settled anew by a call that was sent again */
     if (needless)
         give_back(owners, left);
     else
-        owned_add(owners, key, id, stays, left);
+        owned_add(owners, &owning, id, left);
     pthread_mutex_unlock(&owners->lock);
     if (needless)
-        holders_drop(mount, holder, holding_of(stays));
+        holders_drop(mount, holder, holding_of(stays), owning.claim);
     else if (!holder)
         owners_on_process_death(mount, key);
 }
@@ -461,10 +516,26 @@ void owners_restore(struct mount *mount)
 
 /* --- from the client thread --- */
 
+/* Has the thread look at the dead owners again, if a lock may have kept this node. With id 0, any node counts. */
+static void reconsider(struct mount *mount, uint64_t id)
+{
+    struct owners *owners = mount->owners;
+    pthread_mutex_lock(&owners->lock);
+    const struct owned *owned = owned_find(owners, id);
+    const bool is_due = id ? owned && owned->owner->dead : owners->hanging;
+    if (is_due)
+        owners->retry_ms = clock_ms();
+    pthread_mutex_unlock(&owners->lock);
+    if (is_due)
+        holders_wake(mount);
+}
+
 void owners_changed(struct mount *mount, const struct changes *changes)
 {
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
+        if (change->kind == CHANGE_LOCK)
+            reconsider(mount, change->id);
         if (change->kind != CHANGE_DELETE || change->linked || (change->hidden && may_be_hidden(mount)))
             continue;
         if (owned_forget(mount, change->id))
@@ -476,6 +547,7 @@ void owners_resynced(struct mount *mount, const struct changes *difference)
 {
     if (!may_be_hidden(mount))
         owners_changed(mount, difference);
+    reconsider(mount, 0);
 }
 
 bool owners_removed(const struct mount *mount, uint64_t zxid)

@@ -6,6 +6,8 @@
  * for lack of a quorum is retried until the session ends. Owners count as holders (holder.h): they are fenced when the
  * session is lost. A node that leaves the mount's grants keeps its owner.
  *
+ * A directory also stays while this mount holds a lock on it, so the children of a job can keep its place.
+ *
  * The creator of a plain ephemeral is a holder too, while both it and the node exist: a program that registers itself
  * must learn that it is no longer registered. Once the creator has exited, as mkdir(1) does, nobody is fenced for the
  * node, so the calling script may create it again in the next session.
@@ -14,6 +16,7 @@
 #ifndef PACT_OWNER_H
 #define PACT_OWNER_H
 
+#include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
 #include "fs/mount/base/token.h"
 
@@ -26,13 +29,17 @@ struct owning {
     uint64_t key; /* The holder's key, or 0 if no process is noted. */
     bool makes;   /* The request is a create, which may find that the file exists. */
     bool stays;   /* the node does not end with the process */
+    uint64_t claim;
+    struct job_leader leader;
 };
 
 /* Notes the owner or creator of an ephemeral. The handler calls it before submitting the request, so that no death is
  * missed. Returns ERR_OK, NOT_PERMITTED (`{owner=PID}` names neither the caller nor an ancestor, or another user's
  * process), INVALID (no such process) or TOO_MANY (LIMIT_HOLDERS). The creator of a plain ephemeral is not noted if it
  * is invisible from here, since it cannot be fenced. */
-int owner_find(fuse_req_t req, const struct tokens *tokens, struct owning *owning);
+int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, struct owning *owning);
+/* Returns whether an existing node has the lifetime and the owner that owner_find has noted. */
+bool owner_has(struct mount *mount, const struct owning *owning, const struct node_stat *stat);
 /* Applies the request's result. It runs in the client thread, or in the handler's if the request was refused at once.
  * If the owner has died meanwhile, its node is removed. */
 void owner_settle(struct mount *mount, struct owning *owning, const struct result *result);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,10 +15,25 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/mount/base/mountinfo.h"
 #include "proto/base/errors.h"
 #include "proto/base/little_endian.h"
 #include "replica/os/clock.h"
+#include "replica/os/mountinfo.h"
+
+static bool has_own_proc;
+
+static void look_at_proc(void)
+{
+    char self[16] = "";
+    has_own_proc = readlink("/proc/self", self, sizeof self - 1) > 0 && strtol(self, NULL, 10) == getpid();
+}
+
+bool process_has_own_proc(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, look_at_proc);
+    return has_own_proc;
+}
 
 /* Reads a whole file of /proc/PID, of any size: `status` names up to 65,536 groups. Returns NULL if it cannot be read.
  * The caller frees the text. */
@@ -26,7 +42,7 @@ static char *read_proc_file(pid_t pid, const char *name)
     char path[64], *text = NULL;
     size_t room = 0;
     snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
-    FILE *file = fopen(path, "re");
+    FILE *file = process_has_own_proc() ? fopen(path, "re") : NULL;
     ssize_t len = file ? getdelim(&text, &room, 0, file) : -1;
     if (file)
         fclose(file);
@@ -73,6 +89,50 @@ bool process_read(pid_t tid, struct process *process)
     bool known = text && parse_status(text, process);
     free(text);
     return known;
+}
+
+bool process_identify(pid_t tid, struct process *process)
+{
+    if (tid <= 0 || process_read(tid, process))
+        return tid > 0;
+    *process = (struct process){.pid = tid, .group = getpgid(tid)};
+    /* A thread is younger than its process, and tgkill(2) finds it only in that process. */
+    while (process->group >= 0 && process->pid > 0 && syscall(SYS_tgkill, process->pid, tid, 0) != 0 && errno == ESRCH)
+        process->pid = tid - process->pid < LIMIT_THREAD_DISTANCE ? process->pid - 1 : 0;
+    return process->group >= 0;
+}
+
+bool process_first_is_init(void)
+{
+    const ino_t machine_namespace = 0xeffffffc; /* The kernel's PROC_PID_INIT_INO. */
+    char command[LIMIT_COMMAND_BYTES];
+    struct stat pids;
+    if (stat("/proc/self/ns/pid", &pids) != 0 || pids.st_ino == machine_namespace)
+        return true;
+    return process_has_own_proc() && process_file(1, "comm", command, sizeof command) && !strcmp(command, "systemd\n");
+}
+
+/* The map of another user namespace has our ids in its second column. The map of our own has them in the first. */
+static bool is_mapped(pid_t tid, const char *map, uint32_t id)
+{
+    char *text = read_proc_file(tid, map), *own = read_proc_file(getpid(), map);
+    bool found = text && own && !strcmp(text, own);
+    unsigned long outside, count;
+    int len;
+    for (const char *at = text; at && !found && sscanf(at, "%*u %lu %lu%n", &outside, &count, &len) == 2; at += len)
+        found = id >= outside && id - outside < count;
+    free(text);
+    free(own);
+    return found;
+}
+
+bool process_is_capable(pid_t tid, int capability, uid_t uid, gid_t gid)
+{
+    char *text = read_proc_file(tid, "status");
+    const char *at = text ? strstr(text, "\nCapEff:") : NULL;
+    const bool has = at && (strtoull(at + strlen("\nCapEff:"), NULL, 16) >> capability & 1);
+    free(text);
+    return has && is_mapped(tid, "uid_map", uid) && is_mapped(tid, "gid_map", gid);
 }
 
 static bool has_signal(const char *status, const char *name, int number)
@@ -205,7 +265,7 @@ bool process_group_lives(pid_t group)
     return group > 0 && (!kill(-group, 0) || errno != ESRCH);
 }
 
-bool process_each(bool (*visit)(void *arg, const struct process *process), void *arg)
+bool process_each(pid_t group, bool (*visit)(void *arg, const struct process *process), void *arg)
 {
     struct process process;
     const struct dirent *entry;
@@ -215,7 +275,7 @@ bool process_each(bool (*visit)(void *arg, const struct process *process), void 
         return false;
     while (!stopped && (entry = readdir(directory))) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-        stopped = pid > 0 && process_read(pid, &process) && visit(arg, &process);
+        stopped = pid > 0 && (!group || getpgid(pid) == group) && process_read(pid, &process) && visit(arg, &process);
     }
     closedir(directory);
     return stopped;
@@ -264,7 +324,7 @@ int process_open_ancestor(pid_t caller, pid_t number, pid_t *pid, int *pidfd)
             break;
         process = parent;
     }
-    return process_each(has_number, &(struct sought){first.depth, number}) ? ERR_NOT_PERMITTED : ERR_INVALID;
+    return process_each(0, has_number, &(struct sought){first.depth, number}) ? ERR_NOT_PERMITTED : ERR_INVALID;
 }
 
 uint64_t process_start(pid_t pid)
@@ -281,7 +341,8 @@ uint64_t process_start(pid_t pid)
 int process_open_noted(pid_t pid, uint64_t noted)
 {
     int pidfd = process_open(pid);
-    if (pidfd >= 0 && (process_start(pid) > noted || process_ended(pidfd))) {
+    const uint64_t start = process_start(pid);
+    if (pidfd >= 0 && ((start != UINT64_MAX && start > noted) || process_ended(pidfd))) {
         close(pidfd);
         pidfd = -1;
     }

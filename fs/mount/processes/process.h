@@ -30,6 +30,15 @@ struct process {
 /* Reads the status of the process of thread `tid` from /proc. Returns false if there is no such thread. */
 bool process_read(pid_t tid, struct process *process);
 
+/* Works like process_read, but gives only `pid` and `group` if /proc hides the process. */
+bool process_identify(pid_t tid, struct process *process);
+/* Returns whether /proc belongs to our pid namespace. Otherwise its numbers mean other processes. */
+bool process_has_own_proc(void);
+/* Returns whether process 1 is the init of a system, and not the application of a container. */
+bool process_first_is_init(void);
+/* Returns whether the thread has the capability in a user namespace that maps this user and this group. */
+bool process_is_capable(pid_t tid, int capability, uid_t uid, gid_t gid);
+
 /* Returns a thread's thread group, or 0 if the thread is gone or in a pid namespace that we cannot see. */
 pid_t process_of(pid_t tid);
 /* Reads a small file of /proc/PID, ends it with NUL and returns its length; 0 if it cannot be read. */
@@ -63,8 +72,9 @@ uint64_t process_cwd(pid_t tid, dev_t device);
  * our own table of mounts may list it. */
 dev_t process_mount_device(pid_t pid, int64_t mount_id);
 
-/* Visits all processes until a visit returns true. Returns whether one did. */
-bool process_each(bool (*visit)(void *arg, const struct process *process), void *arg);
+/* Visits the processes of a group, or with 0 all, in the order of their pids until a visit returns true. Returns
+ * whether one did. */
+bool process_each(pid_t group, bool (*visit)(void *arg, const struct process *process), void *arg);
 
 /* Opens a pidfd, which the caller closes. Returns -1 and sets errno on failure. */
 int process_open(pid_t pid);

@@ -23,6 +23,7 @@ enum {
     LOCK_TRIES = 100,                /* 1 s */
     LOCK_WAIT_MS = 10,
     HEAD_LINES = 5,
+    LINE_BYTES = 128,
     NEEDLESS_LINES = 1024, /* stale lines allowed, plus one per holder, before a rewrite */
 };
 
@@ -131,11 +132,12 @@ static bool remove_line(struct record *record, uint64_t key)
 
 static bool read_holder(struct record *record, const char *text)
 {
-    struct record_holder holder;
+    struct record_holder holder = {0};
     char end;
-    if (sscanf(text, "+ %" SCNu64 " %d %d %" SCNu64 "%c", &holder.key, &holder.pid, &holder.group, &holder.noted,
-               &end) == 4 &&
-        holder.key && holder.pid > 0 && holder.group >= 0) {
+    int len = 0;
+    if (sscanf(text, "+ %" SCNu64 " %d %d %" SCNu64 "%n %" SCNu64 "%n", &holder.key, &holder.pid, &holder.group,
+               &holder.noted, &len, &holder.claim, &len) >= 4 &&
+        !text[len] && holder.key && holder.pid >= 0 && holder.group >= 0 && (holder.pid || holder.group)) {
         add_line(record, &holder);
         return true;
     }
@@ -303,14 +305,17 @@ static void print_hex(FILE *to, const uint8_t *bytes, size_t count)
         fprintf(to, "%02x", bytes[i]);
 }
 
-static void print_holder(FILE *to, const struct record_holder *holder)
+static const char *holder_line(const struct record_holder *holder, char text[LINE_BYTES])
 {
-    fprintf(to, "+ %" PRIu64 " %d %d %" PRIu64 "\n", holder->key, holder->pid, holder->group, holder->noted);
+    snprintf(text, LINE_BYTES, "+ %" PRIu64 " %d %d %" PRIu64 " %" PRIu64 "\n", holder->key, holder->pid, holder->group,
+             holder->noted, holder->claim);
+    return text;
 }
 
 static bool print_all(const struct record *record, int fd)
 {
     const struct line *line;
+    char text[LINE_BYTES];
     int copy = dup(fd);
     FILE *to = copy < 0 ? NULL : fdopen(copy, "w");
     if (!to)
@@ -322,7 +327,7 @@ static bool print_all(const struct record *record, int fd)
     print_hex(to, record->session.cluster, sizeof record->session.cluster);
     fputc('\n', to);
     for (line = record->lines; line; line = line->hh.next)
-        print_holder(to, &line->holder);
+        fputs(holder_line(&line->holder, text), to);
     return fclose(to) == 0;
 }
 
@@ -378,12 +383,11 @@ void record_begin(struct record *record, const struct client_identity *session)
 
 void record_add(struct record *record, const struct record_holder *holder)
 {
-    char text[128];
-    int len = snprintf(text, sizeof text, "+ %" PRIu64 " %d %d %" PRIu64 "\n", holder->key, holder->pid, holder->group,
-                       holder->noted);
+    char text[LINE_BYTES];
+    const size_t len = strlen(holder_line(holder, text));
     pthread_mutex_lock(&record->lock);
     add_line(record, holder);
-    record_append(record, text, (size_t)len);
+    record_append(record, text, len);
     pthread_mutex_unlock(&record->lock);
 }
 

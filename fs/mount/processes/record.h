@@ -2,7 +2,8 @@
  *
  * The record is a file in /run/pactfs (without root: $XDG_RUNTIME_DIR/pactfs), mode 0600, one for each mountpoint and
  * servers. The next pactfs there fences the holders, who live on, and then closes the session, at once. A clean unmount
- * removes it. It need not survive a reboot, so it is never synced; if it does survive, its holders are not fenced.
+ * removes it if nobody is fenced. It need not survive a reboot, so it is never synced; if it does survive, its holders
+ * are not fenced.
  *
  * It is text: a header, rewritten for each session and renamed into place, then appended lines:
  *
@@ -11,7 +12,7 @@
  *   servers TEXT
  *   mountpoint TEXT
  *   session NUMBER NONCE SECRET CLUSTER       the three in hexadecimal digits
- *   + KEY PID GROUP NOTED                     it holds something; NOTED: clock ticks since boot, when it was alive
+ *   + KEY PID GROUP NOTED [CLAIM]             it holds something; NOTED: clock ticks since boot, when it was alive
  *   - KEY                                     it holds nothing any more, or was fenced and has died
  *
  * An unterminated last line was still being written and is ignored. Any other malformed line invalidates the whole
@@ -27,9 +28,10 @@ struct record;
 
 struct record_holder {
     uint64_t key;
-    pid_t pid, group;
+    pid_t pid, group; /* Either may be 0. */
     /* A time (process_now) at which it was alive. A process with this pid that started later is another one. */
     uint64_t noted;
+    uint64_t claim; /* What it holds (claim.h), or 0. */
 };
 
 /* Reads the record that a killed pactfs left. An unusable one is logged and ignored. It never returns NULL: if there is

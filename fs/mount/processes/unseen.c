@@ -52,20 +52,18 @@ uint64_t unseen_count(void)
 /* --- what this process may see --- */
 
 static pthread_once_t sight_once = PTHREAD_ONCE_INIT;
-static bool has_own_proc, may_trace;
+static bool may_trace;
 
 static void find_sight(void)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
-    char self[16] = "";
-    has_own_proc = readlink("/proc/self", self, sizeof self - 1) > 0 && strtol(self, NULL, 10) == getpid();
     may_trace = syscall(SYS_capget, &header, sets) == 0 && (sets[0].effective & 1u << CAP_SYS_PTRACE);
 }
 
 bool unseen_can_show(pid_t pid)
 {
-    pthread_once(&sight_once, find_sight);
+    const bool has_own_proc = process_has_own_proc();
     if (pid <= 0 || !has_own_proc)
         (void)unseen_note(UNSEEN_PROCESS);
     return pid > 0 && has_own_proc;

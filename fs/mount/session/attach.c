@@ -18,15 +18,16 @@
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
-#include "fs/mount/base/mountinfo.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/commit/announce.h"
 #include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
+#include "fs/mount/ops/txn/txn_file.h"
 #include "fs/mount/ops/versions/version_ops.h"
 #include "fs/mount/session/root_mount.h"
 #include "fs/mount/session/start.h"
+#include "replica/os/mountinfo.h"
 
 enum {
     /* libfuse 3.14 knows only the first 32 flags. An older kernel ignores these two. */
@@ -147,9 +148,10 @@ struct fuse_session *attach_session(const struct mount_options *options, struct 
 {
     char *list = join_options(options), *argv[] = {"pactfs", "-o", list, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(3, argv);
-    static struct fuse_lowlevel_ops announcing, living, ordinary;
+    static struct fuse_lowlevel_ops announcing, transacting, living, ordinary;
     announcing = announce_route(&operations);
-    living = ghost_route(&announcing);
+    transacting = txn_route(&announcing);
+    living = ghost_route(&transacting);
     ordinary = past_route(&living);
     struct fuse_lowlevel_ops routed = options->versioned ? version_route(&ordinary) : ordinary;
     if (!lists_attributes(options))

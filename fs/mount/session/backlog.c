@@ -1,6 +1,7 @@
 #include "fs/mount/session/backlog.h"
 
 #include "fs/mount/base/handover.h"
+#include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
 
 /* The previous worker delayed the events for its own writes (ghost_queue.h). Such writes can be unannounced even if
@@ -50,8 +51,10 @@ static void announce_kept(struct backlog *backlog, struct ghosts *ghosts)
     struct changes changes = {0};
     if (!records.len)
         return;
-    while (view_next_missed(&records, &changes))
+    while (view_next_missed(&records, &changes)) {
+        cache_resynced(backlog->mount->cache, &changes);
         ghosts_announce(ghosts, &changes);
+    }
     changes_free(&changes);
     view_bytes_free(&backlog->records);
     ghosts_begin(ghosts);
@@ -66,6 +69,8 @@ void backlog_announce(struct backlog *backlog, const struct changes *changes, bo
         return;
     }
     announce_kept(backlog, ghosts);
+    if (atomic_load(&backlog->active))
+        cache_caught_up(backlog->mount->cache);
     backlog->zxid = changes->zxid;
     if (is_difference)
         ghosts_announce_difference(ghosts, changes);

@@ -20,6 +20,7 @@
 enum { REQUEST_TMPFILE = 51 };
 /* Linux 6.9 added these; Debian 12's headers are older. */
 enum { NOTIFY_RESEND = 7, HAS_RESEND_IN_FLAGS2 = 1u << (39 - 32) };
+enum { HAS_EXPIRE_ONLY_IN_FLAGS2 = 1u << (35 - 32) }; /* Linux 6.5 */
 
 /* --- receiving --- */
 
@@ -50,6 +51,7 @@ static void keep_init(struct handover *handover, const void *at, size_t len)
     memcpy(handover->init, at, len);
     memcpy(&in, handover->init + head, len - head < sizeof in ? len - head : sizeof in);
     handover->resumable = in.flags2 & HAS_RESEND_IN_FLAGS2;
+    handover->expires_names = in.flags2 & HAS_EXPIRE_ONLY_IN_FLAGS2;
     atomic_store(&handover->init_len, len);
 }
 

@@ -22,6 +22,7 @@ struct serving {
     bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */
     int device;           /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
     bool looping;
+    _Atomic bool has_left_loop;
     struct early *early;        /* NULL unless the mount was served before the tree had arrived. */
     bool replays_init;          /* A previous worker has answered INIT. */
     _Atomic bool init_answered; /* This worker has sent its reply to INIT. */

@@ -170,6 +170,7 @@ static void *run_loop(void *arg)
     fuse_loop_cfg_set_idle_threads(config, FUSE_THREADS);
     fuse_session_loop_mt(serving->mount.session, config);
     fuse_loop_cfg_destroy(config);
+    atomic_store(&serving->has_left_loop, true);
     serving->options->ended(serving->options->arg);
     return NULL;
 }
@@ -373,11 +374,20 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
 
 /* --- stop --- */
 
+/* The locks end with the session. The record then fences their holders in the next mount at this place. */
+static void fence_at_stop(struct serving *serving, bool is_unmounted)
+{
+    if (serving->mount.holders)
+        (is_unmounted ? holders_unmount : holders_lose)(&serving->mount);
+}
+
 void mount_stop(struct mount *mount)
 {
     struct serving *serving = (struct serving *)mount;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     atomic_store(&serving->stopping, true);
+    const bool is_unmounted = atomic_load(&serving->has_left_loop);
+    fence_at_stop(serving, is_unmounted); /* Inherited locks can be found only while the mount is in its place. */
     early_stop(serving->early);
     writeback_stop(mount->writeback);
     if (ghosts)
@@ -385,6 +395,7 @@ void mount_stop(struct mount *mount)
     if (serving->looping && mount->kernel_permissions && !serving->stays && !fuse_session_exited(mount->session))
         attach_unmount(mount->session, mount->mountpoint, mount->device);
     end_loop(serving);
+    fence_at_stop(serving, is_unmounted);
     pasts_stop(mount->pasts);
     if (mount->locks)
         locks_stop(mount->locks);
@@ -420,7 +431,7 @@ void mount_stop(struct mount *mount)
     backups_free(mount->backups);
     early_free(serving->early);
     free(mount->resumed);
-    record_close(mount->record, true);
+    record_close(mount->record, !fence_sweep(mount));
     owners_free(mount->owners);
     fence_free(mount->fence);
     holders_free(mount->holders);

@@ -215,8 +215,12 @@ static void on_session_state(void *arg, enum client_state state, uint64_t sessio
         told_session(mount, session);
         drop_past(mount);
         stale_reads_end(&mount->stale_reads);
-    } else if (state == CLIENT_EXPIRED)
+    } else if (state == CLIENT_EXPIRED) {
         lose_session(mount);
+    } else if (state == CLIENT_IN_DOUBT) {
+        holders_warn(mount);
+        log_line("the session is in doubt: nothing is committed until the replicas confirm it");
+    }
     if (ghosts) {
         ghosts_touch_virtual(ghosts, control_ino(CONTROL_SESSION, mount->root));
         ghosts_touch_virtual(ghosts, control_ino(CONTROL_ENSEMBLE, mount->root));

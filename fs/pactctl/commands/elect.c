@@ -13,21 +13,21 @@
 
 struct election {
     struct locked_run locked;
-    const char *data; /* The entry's content. NULL means the host's name. */
-    char *const *command;
+    const char *data;          /* The entry's content. NULL means the host's name. */
     uint64_t directory, entry; /* These are ids of znodes. */
     char name[LIMIT_NAME_BYTES + 1];
 };
 
 static int parse_elect(struct election *election, int count, char **words)
 {
-    for (int c; (c = getopt(count, words, "+d:")) != -1;) {
-        if (c != 'd')
+    for (int c; (c = getopt(count, words, "+d:" LOCKED_RUN_LETTERS)) != -1;) {
+        if (c == 'd')
+            election->data = optarg;
+        else if (!locked_run_option(&election->locked, c))
             return usage("elect: bad option or value: %s", words[optind - 1]);
-        election->data = optarg;
     }
-    election->command = command_behind(&words[optind]);
-    if (election->command == NULL)
+    election->locked.guard.command = command_behind(&words[optind]);
+    if (election->locked.guard.command == NULL)
         return usage("elect takes a path and a command");
     election->locked.path = words[optind];
     election->locked.until_ms = NO_LIMIT_MS;
@@ -107,12 +107,12 @@ static void tell_leader(struct election *election)
     client_unlock(client);
 }
 
-static void export_entry(const struct election *election)
+static void export_entry(struct election *election)
 {
     struct where at = where_of(election->locked.path);
     char *path =
         mem_format("/%.*s%s%s", (int)at.path.len, (const char *)at.path.at, at.path.len > 0 ? "/" : "", election->name);
-    setenv("PACTFS_ENTRY", path, 1);
+    guard_export(&election->locked.guard, "PACTFS_ENTRY", path);
     free(path);
 }
 
@@ -140,7 +140,7 @@ int command_elect(struct tool *tool, int count, char **words)
         return locked_run_close(&election.locked, code);
     int refusal = win(&election);
     if (refusal == ERR_OK)
-        code = locked_run_command(&election.locked, election.command, look_at_election, &election);
+        code = locked_run_command(&election.locked, look_at_election, &election);
     else if (refusal == ERR_INTERRUPTED) /* locked_run_close ends the process with the same signal. */
         code = EXIT_FAILED;
     else

@@ -16,7 +16,6 @@ struct lock_call {
     struct locked_run locked;
     bool shared, at_once;
     int conflict_code; /* The exit code if the lock is not acquired in time. */
-    char *const *command;
     uint64_t id, lock; /* The znode's id, and the zxid that identifies the lock. */
 };
 
@@ -47,14 +46,14 @@ static bool take_lock_option(struct lock_call *call, int c, uint64_t *wait_ms)
         call->conflict_code = (int)number;
         return true;
     default:
-        return false;
+        return locked_run_option(&call->locked, c);
     }
 }
 
 static int parse_lock(struct lock_call *call, int count, char **words)
 {
     uint64_t wait_ms = NO_LIMIT_MS;
-    for (int c; (c = getopt(count, words, "+sxnw:E:")) != -1;)
+    for (int c; (c = getopt(count, words, "+sxnw:E:" LOCKED_RUN_LETTERS)) != -1;)
         if (!take_lock_option(call, c, &wait_ms))
             return usage("lock: bad option or value: %s", words[optind - 1]);
     char *const *command = command_behind(&words[optind]);
@@ -63,7 +62,7 @@ static int parse_lock(struct lock_call *call, int count, char **words)
     call->locked.path = words[optind];
     call->locked.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
     call->at_once |= wait_ms == 0;
-    call->command = command;
+    call->locked.guard.command = command;
     return check_path(call->locked.path);
 }
 
@@ -143,8 +142,8 @@ static void tell_holder(const struct lock_call *call)
 
 static int ask_for_lock(struct lock_call *call)
 {
-    const char *name = strrchr(call->command[0], '/');
-    name = name != NULL ? name + 1 : call->command[0];
+    const char *name = strrchr(call->locked.guard.command[0], '/');
+    name = name != NULL ? name + 1 : call->locked.guard.command[0];
     struct request request = {.kind = OP_LOCK};
     request.lock = (struct op_lock){.id = call->id,
                                     .space = LOCK_FLOCK,
@@ -212,7 +211,7 @@ static void export_token(struct lock_call *call)
     struct client *client = call->locked.tool->client;
     snprintf(text, sizeof text, "%llu", (unsigned long long)state_lock_zxid(client_lock(client), call->id));
     client_unlock(client);
-    setenv("PACTFS_LOCK_ZXID", text, 1);
+    guard_export(&call->locked.guard, "PACTFS_LOCK_ZXID", text);
 }
 
 int command_lock(struct tool *tool, int count, char **words)
@@ -228,5 +227,5 @@ int command_lock(struct tool *tool, int count, char **words)
     if (refusal != ERR_OK)
         return locked_run_close(&call.locked, tell_refusal(&call, refusal));
     export_token(&call);
-    return locked_run_close(&call.locked, locked_run_command(&call.locked, call.command, look_at_lock, &call));
+    return locked_run_close(&call.locked, locked_run_command(&call.locked, look_at_lock, &call));
 }

@@ -1,8 +1,11 @@
 #include "fs/pactctl/commands/locked_run.h"
 
+#include <getopt.h>
 #include <semaphore.h>
 
+#include "fs/pactctl/job/local_mounts.h"
 #include "fs/pactctl/tool/connect.h"
+#include "proto/base/quantity.h"
 
 static bool concerns(const struct change *change, uint64_t node)
 {
@@ -15,7 +18,7 @@ static void on_held_changes(void *arg, const struct changes *changes)
     uint64_t node = atomic_load(&locked->node);
     for (size_t i = 0; i < changes->count; i++) {
         if (concerns(&changes->list[i], node)) {
-            runner_wake(&locked->runner);
+            runner_wake(&locked->guard.runner);
             return;
         }
     }
@@ -25,7 +28,7 @@ static void on_held_resync(void *arg, const struct state *before)
 {
     struct locked_run *locked = arg;
     (void)before;
-    runner_wake(&locked->runner);
+    runner_wake(&locked->guard.runner);
 }
 
 static void on_held_state(void *arg, enum client_state state, uint64_t session)
@@ -35,7 +38,19 @@ static void on_held_state(void *arg, enum client_state state, uint64_t session)
     if (state != CLIENT_EXPIRED)
         return;
     atomic_store(&locked->expired, true);
-    runner_wake(&locked->runner);
+    runner_wake(&locked->guard.runner);
+}
+
+bool locked_run_option(struct locked_run *locked, int letter)
+{
+    uint64_t ms = 0;
+    locked->guard.leaves_orphans |= letter == 'o';
+    locked->ignores_mounts |= letter == 'm';
+    if (letter != 't')
+        return letter == 'o' || letter == 'm';
+    const bool is_time = duration_parse_in(bytes_of_text(optarg), BARE_SECONDS, &ms) == ERR_OK;
+    locked->timeout_ms = (uint32_t)ms;
+    return is_time && ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && ms <= LIMIT_SESSION_TIMEOUT_MAX_MS;
 }
 
 int locked_run_open(struct locked_run *locked, struct tool *tool)
@@ -43,9 +58,10 @@ int locked_run_open(struct locked_run *locked, struct tool *tool)
     const struct client_events events = {
         .arg = locked, .changes = on_held_changes, .resync = on_held_resync, .state = on_held_state};
     locked->tool = tool;
-    runner_begin(&locked->runner);
-    tool->mask = &locked->runner.mask;
-    return connect_without_tree(tool, FOR_WRITES, &events);
+    const int code = guard_begin(&locked->guard);
+    tool->session_timeout_ms = locked->timeout_ms;
+    tool->mask = &locked->guard.runner.mask;
+    return code != EXIT_DONE ? code : connect_without_tree(tool, FOR_WRITES, &events);
 }
 
 struct awaited {
@@ -85,7 +101,7 @@ int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg
         int code = look(arg);
         if (code != ERR_LOCK_WAITS)
             return code;
-        enum runner_event event = runner_wait(&locked->runner, locked->until_ms);
+        enum runner_event event = runner_wait(&locked->guard.runner, locked->until_ms);
         if (event == RUNNER_SIGNAL)
             return ERR_INTERRUPTED;
         if (event == RUNNER_LATE)
@@ -93,32 +109,41 @@ int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg
     }
 }
 
-static bool still_holds(struct locked_run *locked, int (*look)(void *arg), void *arg)
+struct renewal {
+    struct locked_run *locked;
+    int (*look)(void *arg);
+    void *arg;
+};
+
+static int renew_in_session(void *arg, struct lease *lease)
 {
-    return !atomic_load(&locked->expired) && look(arg) == ERR_OK;
+    const struct renewal *renewal = arg;
+    struct client_info info;
+    client_info(renewal->locked->tool->client, &info);
+    *lease = (struct lease){.remaining_ms = info.remaining_ms > 0 ? (uint32_t)info.remaining_ms : 0,
+                            .timeout_ms = info.session_timeout_ms};
+    if (atomic_load(&renewal->locked->expired))
+        return ERR_SESSION_EXPIRED;
+    return renewal->look(renewal->arg) == ERR_OK ? ERR_OK : ERR_NO_NODE;
 }
 
-int locked_run_command(struct locked_run *locked, char *const *command, int (*look)(void *arg), void *arg)
+/* The mounts must show the last holder's work before the job starts. They may still be sending the job's own work when
+ * it has ended. */
+int locked_run_command(struct locked_run *locked, int (*look)(void *arg), void *arg)
 {
-    int code = runner_start(&locked->runner, command);
-    if (code != EXIT_DONE)
-        return code;
-    while (locked->runner.child != 0) {
-        if (!still_holds(locked, look, arg)) {
-            code = fail("%s: %s: %s is ended", locked->path,
-                        atomic_load(&locked->expired) ? "the session was lost" : "it was taken away", command[0]);
-            runner_stop(&locked->runner);
-            return code;
-        }
-        runner_wait(&locked->runner, NO_LIMIT_MS);
-    }
-    return locked->runner.status;
+    struct runner *runner = &locked->guard.runner;
+    struct client_info info;
+    client_info(locked->tool->client, &info);
+    if (!locked->ignores_mounts && local_mounts_sync(runner, info.cluster, true) != ERR_OK)
+        return EXIT_FAILED;
+    const int code = guard_run(&locked->guard, locked->path, renew_in_session, &(struct renewal){locked, look, arg});
+    if (!locked->ignores_mounts && !atomic_load(&locked->expired))
+        (void)local_mounts_sync(runner, info.cluster, false);
+    return code;
 }
 
 int locked_run_close(struct locked_run *locked, int code)
 {
-    if (locked->runner.told_to_end)
-        runner_stop(&locked->runner); /* Processes that the command has left behind must not outlive the lock. */
-    tool_close(locked->tool);         /* The callbacks use the runner, so they must stop first. */
-    return runner_end(&locked->runner, code);
+    tool_close(locked->tool); /* The callbacks use the runner, so they must stop first. */
+    return guard_end(&locked->guard, code);
 }

@@ -5,17 +5,23 @@
 
 #include <stdatomic.h>
 
+#include "fs/pactctl/job/guard.h"
 #include "fs/pactctl/tool/pactctl.h"
-#include "fs/pactctl/tool/runner.h"
 
 struct locked_run {
     struct tool *tool;
-    struct runner runner;
+    struct guard guard;
+    uint32_t timeout_ms; /* The timeout of the session, or 0 for the default. */
+    bool ignores_mounts;
     const char *path;
     uint64_t until_ms;     /* The deadline for acquiring it, or NO_LIMIT_MS. */
     _Atomic uint64_t node; /* Changes to this znode, its locks or its children wake the runner. */
     _Atomic bool expired;  /* The session has expired. */
 };
+
+#define LOCKED_RUN_LETTERS "t:om"
+/* Takes one of those options, and returns false for another option or a bad value. */
+bool locked_run_option(struct locked_run *locked, int letter);
 
 /* Opens the session. Returns EXIT_DONE, or prints a message and returns another exit code. */
 int locked_run_open(struct locked_run *locked, struct tool *tool);
@@ -27,7 +33,7 @@ int locked_run_watch(struct locked_run *locked, enum subscription_kind kind, uin
 int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg);
 /* Runs the command and returns the exit code. If `look` stops returning ERR_OK or the session is lost, prints a message
  * and terminates the command. */
-int locked_run_command(struct locked_run *locked, char *const *command, int (*look)(void *arg), void *arg);
+int locked_run_command(struct locked_run *locked, int (*look)(void *arg), void *arg);
 /* Closes the session, which releases the lock or the leadership. Call it last, because runner_end may not return. */
 int locked_run_close(struct locked_run *locked, int code);
 

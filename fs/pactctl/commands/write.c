@@ -45,7 +45,7 @@ int command_set(struct tool *tool, int count, char **words)
     struct result result;
     struct edit edits[2];
     char *input;
-    int code = parse_request(count, words, &request, edits, NULL);
+    int code = usage_if(parse_request(count, words, &request, edits, NULL));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[optind];
@@ -122,7 +122,7 @@ int command_create(struct tool *tool, int count, char **words)
     struct request request;
     char *input;
     bool parents = false;
-    int code = parse_request(count, words, &request, NULL, &parents);
+    int code = usage_if(parse_request(count, words, &request, NULL, &parents));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[optind], *value = words[optind + 1];

@@ -9,6 +9,7 @@
 
 #include "fs/client/client.h"
 #include "fs/client/servers.h"
+#include "fs/client/txn/operation.h"
 
 #define DEFAULT_SERVERS    "127.0.0.1:7181"
 #define DEFAULT_CONFIG_DIR "/etc/pactfs"
@@ -22,7 +23,8 @@ struct tool {
     const char *key_path;   /* NULL if the option is not given */
     const char *config_dir; /* DEFAULT_CONFIG_DIR unless the option is given */
     bool json;
-    const sigset_t *mask; /* the signal mask while connecting; NULL leaves the mask unchanged */
+    uint32_t session_timeout_ms; /* 0: the default */
+    const sigset_t *mask;        /* the signal mask while connecting; NULL leaves the mask unchanged */
 
     /* Set by tool_find or tool_use. */
     char address[SERVERS_TEXT_BYTES]; /* the servers, with embedded: resolved */
@@ -43,8 +45,8 @@ struct tool {
 /* Prints "pactctl: …" to stderr as one escaped line, and returns EXIT_FAILED or EXIT_USAGE. */
 int fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* The number of the input line that usage() names, or 0 for the command line. */
-extern size_t usage_line;
+/* Returns EXIT_DONE for NULL. Otherwise works like usage(), and frees the message. */
+int usage_if(char *message);
 
 /* --- connect.c --- */
 
@@ -109,24 +111,14 @@ int status_find_newest(struct tool *tool, char *newest, size_t cap);
  * and returns another exit code. */
 int backup_load(const char *name, struct state **state);
 
-/* --- parse.c: words to requests; all borrow from the words --- */
+/* --- parse.c --- */
 
-enum { DIRECTORY_MODE = 0755, FILE_MODE = 0644 };
-/* Converts a path such as "/a/b" to a place below the root. */
-struct where where_of(const char *path);
-struct where parent_of(struct where at); /* The root is its own parent. */
 /* Returns the command of PATH [--] COMMAND…, or NULL if there is none. */
 char **command_behind(char **words);
 /* Refuses an empty path, which usually comes from an unset shell variable. Returns an exit code. */
 int check_path(const char *path);
-/* Parses a create, set, rm or check; words[0] is the command. `edits` has room for two. *parents is set by create -p,
- * which is refused if `parents` is NULL. A value of "-" is returned unchanged. Returns an exit code. */
-int parse_request(int count, char **words, struct request *request, struct edit *edits, bool *parents);
-/* Returns the length of the path's last name. */
-uint32_t last_name_bytes(struct where at);
 /* Parses a zxid or a time. Returns an exit code. */
 int parse_moment(const char *text, struct moment *moment);
-bool parse_number(const char *text, int64_t *number); /* 0 … INT64_MAX */
 enum { TIME_TEXT_BYTES = 40 };
 /* A time since 1970, to the second. */
 void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
@@ -139,26 +131,6 @@ int make_directories(struct tool *tool, struct where at);
 int make_lock_directories(struct tool *tool, struct where at);
 /* Returns whether the replicas know op_create.for_lock. */
 bool has_lock_reserve(struct tool *tool);
-
-/* --- words.c --- */
-
-enum { LIMIT_WORDS = 16 };
-struct words {
-    char *list[LIMIT_WORDS + 1]; /* They point into the line, and NULL follows the last. */
-    int count;
-    const char *comment; /* the text after the #, or NULL */
-};
-/* Splits a line in place, with the quotes, backslashes and comments of a shell. Nothing is expanded. A quote or a
- * backslash that looks like a part of the value is refused, where a shell would drop it. Returns NULL, or a static
- * error message. */
-const char *words_split(char *line, struct words *words);
-
-/* --- repeats.c --- */
-
-struct option;
-/* Returns EXIT_USAGE, after a message, if an option at the start of a command's words has two different values.
- * `letters` and `options` are as for getopt_long, which begins anew afterwards. */
-int check_repeats(int count, char **words, const char *letters, const struct option *options);
 
 /* --- path.c: paths of znodes --- */
 
@@ -173,8 +145,6 @@ void path_prepend(struct path *path, const char *name);
 char *path_take(struct path *path);
 /* Returns the znode's path from the root. The caller frees it. */
 char *path_of(const struct state *state, const struct node *node);
-/* Returns the requested path with the name that the create has produced. The caller frees it. */
-char *created_path(struct where at, const char *name);
 /* Prints a text of any length through one of the functions of fs/client/text/escape.h. */
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap));
 /* Prints an escaped path as a line. If `to` is not NULL, " -> " and that path follow. */
@@ -256,6 +226,7 @@ int command_sessions(struct tool *tool, int count, char **words);
 int command_locks(struct tool *tool, int count, char **words);
 int command_lock(struct tool *tool, int count, char **words);
 int command_elect(struct tool *tool, int count, char **words);
+int command_hold(struct tool *tool, int count, char **words);
 int command_digest(struct tool *tool, int count, char **words);
 int command_grant(struct tool *tool, int count, char **words);
 int command_revoke(struct tool *tool, int count, char **words);

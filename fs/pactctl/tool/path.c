@@ -42,15 +42,6 @@ char *path_of(const struct state *state, const struct node *node)
     return path_take(&path);
 }
 
-char *created_path(struct where at, const char *name)
-{
-    const uint32_t len = last_name_bytes(at);
-    const struct bytes number =
-        short_name_number((struct bytes){(const char *)at.path.at + at.path.len - len, len}, bytes_of_text(name));
-    return mem_format("/%.*s%.*s", (int)at.path.len, (const char *)at.path.at, (int)number.len,
-                      (const char *)number.at);
-}
-
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap))
 {
     size_t cap = ESCAPED * strlen(text) + ESCAPED + 1;

@@ -11,16 +11,16 @@
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "fs/pactctl/tool/pactctl.h"
+#include "proto/base/memory.h"
 #include "replica/os/clock.h"
 #include "replica/os/signals.h"
 
-/* The time between SIGTERM and SIGKILL. It is less than the eighth of session_timeout that remains when a client gives
- * up its session. */
-enum { GRACE_MS = 1000 };
+enum { KILL_AFTER_MS = 1000, KILL_AGAIN_MS = 10 };
 
 /* An ignored signal stays ignored, because a shell relies on that for background jobs. */
 static void add_unless_ignored(sigset_t *set, int number)
@@ -44,24 +44,50 @@ void pause_ms(unsigned ms)
     nanosleep(&(struct timespec){.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000}, NULL);
 }
 
-void runner_begin(struct runner *runner)
+static sigset_t basic_signals(void)
 {
     sigset_t set;
-    *runner = (struct runner){0};
-    getrlimit(RLIMIT_NOFILE, &runner->files);
-    signal(SIGCHLD, SIG_DFL); /* If SIGCHLD were ignored, the kernel would keep no exit status. */
     sigemptyset(&set);
     sigaddset(&set, SIGCHLD);
     add_unless_ignored(&set, SIGTERM);
     add_unless_ignored(&set, SIGINT);
     add_unless_ignored(&set, SIGHUP);
     add_unless_ignored(&set, SIGQUIT);
+    return set;
+}
+
+void runner_begin(struct runner *runner)
+{
+    const sigset_t set = basic_signals();
+    *runner = (struct runner){.kill_after_ms = KILL_AFTER_MS};
+    getrlimit(RLIMIT_NOFILE, &runner->files);
+    signal(SIGCHLD, SIG_DFL); /* If SIGCHLD were ignored, the kernel would keep no exit status. */
     pthread_sigmask(SIG_BLOCK, &set, &runner->mask);
     sigdelset(&runner->mask, SIGCHLD);
     runner->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     runner->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     assert(runner->signals >= 0 && runner->wake >= 0);
     prctl(PR_SET_CHILD_SUBREAPER, 1); /* The command's orphans become our children, so they can still be found. */
+}
+
+void runner_relay_more(struct runner *runner)
+{
+    static const int numbers[] = {SIGUSR1, SIGUSR2, SIGALRM, SIGWINCH, SIGPWR};
+    sigset_t set = basic_signals();
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        add_unless_ignored(&set, numbers[i]);
+    for (int number = SIGRTMIN; number <= SIGRTMAX; number++)
+        add_unless_ignored(&set, number);
+    pthread_sigmask(SIG_BLOCK, &set, NULL);
+    signalfd(runner->signals, &set, 0);
+}
+
+void runner_after_fork(struct runner *runner, pid_t sender)
+{
+    close(runner->wake);
+    runner->wake = -1;
+    runner->sender = sender;
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
 }
 
 int runner_end(struct runner *runner, int code)
@@ -88,31 +114,46 @@ void runner_wake(struct runner *runner)
 
 /* --- processes --- */
 
-static void signal_below(pid_t top, int number);
+/* The numbers that /proc gives to processes. They are those of another pid namespace after `unshare --pid`. */
+struct descendants {
+    int *list;
+    size_t count, room;
+};
 
-/* Signals the children of one thread, and their descendants. `path` is the file in /proc that lists them. */
-static void signal_children(const char *path, int number)
-{
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return;
-    for (int pid; fscanf(file, "%d", &pid) == 1;) {
-        signal_below(pid, number);
-        kill(pid, number);
-    }
-    fclose(file);
-}
-
-/* Signals all descendants of a process, the deepest first. */
-static void signal_below(pid_t top, int number)
+static void add_children(struct descendants *found, const char *directory)
 {
     char path[64];
-    glob_t threads;
-    snprintf(path, sizeof path, "/proc/%d/task/*/children", (int)top);
-    if (glob(path, 0, NULL, &threads) == 0)
-        for (size_t i = 0; i < threads.gl_pathc; i++)
-            signal_children(threads.gl_pathv[i], number);
+    glob_t threads = {0};
+    snprintf(path, sizeof path, "%s/task/*/children", directory);
+    glob(path, 0, NULL, &threads);
+    for (size_t i = 0; i < threads.gl_pathc; i++) {
+        FILE *file = fopen(threads.gl_pathv[i], "re");
+        for (int pid; file != NULL && fscanf(file, "%d", &pid) == 1; found->list[found->count++] = pid)
+            found->list = mem_reserve(found->list, &found->room, found->count + 1, sizeof *found->list);
+        if (file != NULL)
+            fclose(file);
+    }
     globfree(&threads);
+}
+
+/* A parent gets the signal before its children, or a script would go on to its next command. */
+static void signal_descendants(const struct runner *runner, int number)
+{
+    struct descendants found = {0};
+    add_children(&found, "/proc/self");
+    for (size_t i = 0; i < found.count; i++) {
+        char directory[32];
+        snprintf(directory, sizeof directory, "/proc/%d", found.list[i]);
+        const int process = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (process < 0)
+            continue;
+        add_children(&found, directory);
+        syscall(SYS_pidfd_send_signal, process, number, NULL, 0);
+        close(process);
+    }
+    if (found.count == 0 && runner->child != 0)
+        kill(runner->child, number);
+    free(found.list);
 }
 
 /* --- waiting --- */
@@ -121,7 +162,8 @@ static void note_end(struct runner *runner, int status)
 {
     runner->child = 0;
     runner->status = WIFSIGNALED(status) ? EXIT_SIGNAL + WTERMSIG(status) : WEXITSTATUS(status);
-    if (!WIFSIGNALED(status) || WTERMSIG(status) != runner->signal)
+    runner->fatal_signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    if (runner->fatal_signal != runner->signal)
         runner->signal = 0; /* The command has handled the signal. */
 }
 
@@ -137,7 +179,13 @@ static bool reap(struct runner *runner)
 }
 
 /* A signal from the terminal is not forwarded. The command has received it too, and may treat a second one
- * differently. */
+ * differently. But a hangup reaches only the leader of the session. */
+static bool has_reached_group(const struct signalfd_siginfo *info)
+{
+    return info->ssi_code == SI_KERNEL && info->ssi_signo != SIGALRM &&
+           !(info->ssi_signo == SIGHUP && getsid(0) == getpid());
+}
+
 static enum runner_event take_signal(struct runner *runner, const struct signalfd_siginfo *info)
 {
     if (info->ssi_signo == SIGCHLD) {
@@ -145,11 +193,20 @@ static enum runner_event take_signal(struct runner *runner, const struct signalf
         reap(runner);
         return ran && runner->child == 0 ? RUNNER_CHILD : RUNNER_WOKEN;
     }
-    runner->signal = (int)info->ssi_signo;
+    const int number = (int)info->ssi_signo;
+    const pid_t sender = (pid_t)info->ssi_pid;
+    if (runner->sender != 0 && sender != runner->sender && sender != runner->child)
+        return RUNNER_WOKEN;
+    const bool ends = number == SIGTERM || number == SIGINT || number == SIGHUP || number == SIGQUIT;
+    const bool forwards = runner->child != 0 && !has_reached_group(info);
+    if (forwards && ends && runner->relay == RELAY_TO_ALL)
+        signal_descendants(runner, number);
+    else if (forwards)
+        kill(runner->child, number);
+    if (!ends && (runner->child != 0 || number == SIGWINCH))
+        return RUNNER_WOKEN;
+    runner->signal = number;
     runner->told_to_end = true;
-    if (runner->child != 0 && info->ssi_code != SI_KERNEL)
-        /* All descendants get it, because a shell would exit and leave its child running. */
-        signal_below(getpid(), runner->signal);
     return RUNNER_SIGNAL;
 }
 
@@ -212,13 +269,15 @@ int runner_start(struct runner *runner, char *const *command)
 
 void runner_stop(struct runner *runner)
 {
-    uint64_t until_ms = clock_boot_ms() + GRACE_MS;
-    signal_below(getpid(), SIGTERM);
+    uint64_t until_ms = clock_boot_ms() + runner->kill_after_ms;
+    if (reap(runner))
+        signal_descendants(runner, SIGTERM);
     while (reap(runner) && runner_wait(runner, until_ms) != RUNNER_LATE)
         ;
-    do /* The loop also kills processes that were started meanwhile. */
-        signal_below(getpid(), SIGKILL);
-    while (waitpid(-1, NULL, 0) > 0);
+    while (reap(runner)) { /* The loop also kills processes that were started meanwhile. */
+        signal_descendants(runner, SIGKILL);
+        runner_wait(runner, clock_boot_ms() + KILL_AGAIN_MS);
+    }
     runner->child = 0;
 }
 

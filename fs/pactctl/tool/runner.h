@@ -13,9 +13,19 @@
 enum { EXIT_NOT_RUNNABLE = 126, EXIT_NOT_FOUND = 127, EXIT_SIGNAL = 128 };
 #define NO_LIMIT_MS UINT64_MAX
 
+/* Who gets a signal that asks for the end. Any other signal goes to the command alone. */
+enum relay {
+    RELAY_TO_ALL, /* All descendants, because a shell would exit and leave its child running. */
+    RELAY_TO_CHILD,
+};
+
 struct runner {
-    int signals, wake; /* A signalfd and an eventfd. */
-    sigset_t mask;     /* The command gets this signal mask, and the limit in `files`. */
+    enum relay relay;
+    pid_t sender;           /* Unless it is 0, only the signals of this process and of the command count. */
+    uint32_t kill_after_ms; /* The time between SIGTERM and SIGKILL. */
+    int fatal_signal;       /* The signal that has ended the last command, or 0. */
+    int signals, wake;      /* A signalfd and an eventfd. */
+    sigset_t mask;          /* The command gets this signal mask, and the limit in `files`. */
     struct rlimit files;
     pid_t child;      /* 0 if no command runs. */
     int status;       /* The exit code of the last command. */
@@ -29,6 +39,10 @@ void pause_ms(unsigned ms);
 
 /* Call it before connecting, so that the client's threads inherit the blocked signals. */
 void runner_begin(struct runner *runner);
+/* Also passes on the signals that programs give a meaning, such as SIGUSR1. Call it before connecting too. */
+void runner_relay_more(struct runner *runner);
+/* Makes a copy of the runner independent of the parent's. */
+void runner_after_fork(struct runner *runner, pid_t sender);
 /* Call it last, after the session is closed. If runner->signal is set, the process ends with that signal, so that a
  * shell sees it. Otherwise returns `code`. */
 int runner_end(struct runner *runner, int code);
@@ -46,7 +60,7 @@ enum runner_event runner_wait(struct runner *runner, uint64_t until_ms);
 
 /* Starts the command. Returns EXIT_DONE, or prints a message and returns EXIT_NOT_RUNNABLE or EXIT_NOT_FOUND. */
 int runner_start(struct runner *runner, char *const *command);
-/* Terminates the command and all its descendants: SIGTERM first, and SIGKILL a second later. */
+/* Terminates the command and all its descendants: SIGTERM first, and SIGKILL after kill_after_ms. */
 void runner_stop(struct runner *runner);
 /* Waits for the command to end, and returns its exit code. */
 int runner_finish(struct runner *runner);

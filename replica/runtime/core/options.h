@@ -17,7 +17,7 @@ struct replica_zookeeper {
     struct port_tls *tls;           /* the certificates for tls_address (replica/zk/port/port_tls.h); borrowed */
     const char *as;                 /* the principal for which clients act, borrowed; NULL: only ACL lists apply */
     const struct zk_policy *policy; /* replica/zk/policy.h; borrowed; NULL: the defaults */
-    uint32_t timeout_min_ms, timeout_max_ms; /* limits on clients' session timeouts; 0: LIMIT_SESSION_TIMEOUT_… */
+    uint32_t timeout_min_ms, timeout_max_ms; /* limits on clients' session timeouts; 0: the defaults */
 };
 
 /* How much history is kept (retention.h). */

@@ -291,7 +291,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
         return ERR_OK;
     struct zk *zk = mem_new(sizeof *zk);
     zk->replica = replica;
-    zk->timeout_min_ms = options->timeout_min_ms ? options->timeout_min_ms : LIMIT_SESSION_TIMEOUT_MIN_MS;
+    zk->timeout_min_ms = options->timeout_min_ms ? options->timeout_min_ms : DEFAULT_CLIENT_TIMEOUT_MIN_MS;
     zk->timeout_max_ms = options->timeout_max_ms ? options->timeout_max_ms : LIMIT_SESSION_TIMEOUT_MAX_MS;
     replica->changes.for_clients = true;
     zk->as = options->as;

@@ -39,6 +39,15 @@ static uint32_t count_voters(const struct replica *replica)
     return (uint32_t)membership_votes(&members);
 }
 
+static bool observes(const struct replica *replica)
+{
+    struct membership members;
+    uint64_t zxid;
+    members_now(replica, &members, &zxid);
+    const struct listed *own = membership_find(&members, replica->id);
+    return own && own->vote == MEMBER_OBSERVES;
+}
+
 static void fill_figures(const struct replica *replica, struct words_figures *figures)
 {
     struct message_member members[MEMBERS_MAX];
@@ -49,6 +58,7 @@ static void fill_figures(const struct replica *replica, struct words_figures *fi
         .is_serving = replica->serving && !replica->full,
         .mode = replica->ensemble.member_count == 0 ? "standalone"
                 : leads                             ? "leader"
+                : observes(replica)                 ? "observer"
                                                     : "follower",
         .zxid = status.status.zxid,
         .uptime_ms = status.status.uptime_ms,

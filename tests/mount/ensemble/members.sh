@@ -33,6 +33,8 @@ check "three are left" test "$(tr -cd , <<<"$ENSEMBLE" | wc -c)" == 2
 add 6 --observer
 observes() { [[ $(role "$1") == observer ]]; }
 check "it has no vote" eventually observes 6 # The new member may apply that entry later than the others.
+says_observer() { { echo "$1" >&3 && grep -E '^(Mode:|zk_server_state).observer' <&3; } 3<>"/dev/tcp/127.0.0.1/$((zookeeper + 6))"; }
+for word in srvr mntr; do check "$word calls it an observer" says_observer $word; done
 mkdir "$WORK/near" && start_mount_on 6 "$WORK/near" && echo far >"$WORK/near/note"
 check "it serves mounts" grep -q far "$WORK/near/note"
 stop_mount "$WORK/near"

@@ -33,7 +33,7 @@ echo small >"$A/deep/er/file"
 sync "$B"
 eventually settled || fail "events are pending"
 names_kept=''
-! needs new_epochs || names_kept=1
+! needs expiring_names || names_kept=1
 cat "$B/deep/er/file" >/dev/null
 stat "$B/deep/er/file" >/dev/null
 if [[ $names_kept ]]; then

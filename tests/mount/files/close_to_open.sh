@@ -99,7 +99,7 @@ ends_late() { # COMMAND...: removes the directory `entered`
 check "a removal is announced after a second" ends_late rmdir "$W/entered"
 check "a replacement is announced after a second" ends_late mv -T "$W/home" "$W/entered"
 
-if needs new_epochs; then
+if needs expiring_names; then
     mkdir -p "$W/a/b/c" && echo still >"$W/a/b/c/f"
     is_cached() {
         local before i

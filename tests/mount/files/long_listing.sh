@@ -22,7 +22,7 @@ agree() { diff <(listed "$A/long") <(listed "$B/long"); }
 
 before=$(lookups)
 check "both mounts show the same listing" agree
-if needs new_epochs; then
+if needs expiring_names; then
     check "most names need no lookup" test $(($(lookups) - before)) -lt 100
 fi
 

@@ -1,6 +1,6 @@
 /* tokens HOW NAME COUNT - makes COUNT names from one template in one process, HOW: mkdir, open (O_CREAT|O_EXCL), creat
- * (O_CREAT), symlink, mknod or rename; with `-stat` after it, looks the template up after each, as `mkdir -m` does, and
- * must find the very node. For tokens.sh. */
+ * (O_CREAT), symlink, mknod, uring (mkdir by io_uring) or rename; with `-stat` after it, looks the template up after
+ * each, as `mkdir -m` does, and must find the very node. For tokens.sh. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,12 +9,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tests/mount/support/uring.h"
+
+static int mkdir_by_ring(const char *name)
+{
+    static struct ring ring;
+    if (!ring.at && !ring_open(&ring))
+        return -1;
+    errno = -ring_call(&ring, IORING_OP_MKDIRAT, AT_FDCWD, name, 0755, 0);
+    return errno ? -1 : 0;
+}
+
 static int make(const char *how, const char *name)
 {
     char other[4096];
     int fd;
     if (!strncmp(how, "mkdir", 5))
         return mkdir(name, 0755);
+    if (!strncmp(how, "uring", 5))
+        return mkdir_by_ring(name);
     if (!strncmp(how, "symlink", 7))
         return symlink("target", name);
     if (!strncmp(how, "mknod", 5))

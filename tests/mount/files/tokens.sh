@@ -115,6 +115,29 @@ check "an empty one removes it" test -z "$(<p/.pact/children)"
 echo "# the end of the session"
 cd /
 settle
+mkdir "$a/ring" "$a/again"
+if said=$("$PACT_TESTS/tokens" uring "$WORK/ring" 1); then
+    check "io_uring makes an entry with each call" "$PACT_TESTS/tokens" uring-stat "$a/ring/{seq}" 20
+else
+    leave_out "io_uring cannot be used here: $said"
+fi
+
+# A token on a file that exists is obeyed or refused. The files are written by children, which a later unmount cannot fence.
+write_as() { bash -c 'echo "$1" >"$0"' "$1/again/$2" "$2"; }
+tokens=('' '{ephemeral}' "{owner=$$}" '{ttl=1h}' '{ttl=2h}')
+for first in "${tokens[@]}"; do
+    write_as "$a" "${first}f"
+    for second in "${tokens[@]:1}"; do
+        [[ $second == "$first" ]] || check "${second}f is refused after ${first}f" grep -q 'File exists' <(write_as "$a" "${second}f" 2>&1)
+    done
+    check "so is another owner" not bash -c 'echo x >"$0/{owner=$$}f"' "$a/again"
+    settle
+    check "and another mount's ephemeral" not write_as "$b" '{ephemeral}f'
+    check "the content has stayed" grep -qxF "${first}f" "$a/again/f"
+    check "${first}f can be written again" write_as "$a" "${first}f"
+    rm "$a/again/f"
+done
+
 stop_mount "$a"
 check "ephemerals go with it" eventually not test -e "$b/m/web1"
 check "all of them" test "$(names "$b/m")$(names "$b/p")" == "other "

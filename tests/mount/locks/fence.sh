@@ -217,8 +217,15 @@ kill -9 "$(<"$WORK/knocks/heir.pid")" "${KNOCKERS[standby]}" # they have a file 
 signal_knockers -STOP # who knocks keeps it busy
 eventually umount "$a" || fail "cannot unmount"
 check "a clean unmount frees at once" eventually eval '[[ ! -e $b/owned && ! -e $b/made ]]'
-check "and leaves no record" eventually test ! -e "$record"
+eventually has_exited "$daemon"
+start_mount "$a"
+signal_knockers -CONT
+check "the next mount fences an owner" eventually says owner ESTALE
+check "but not who has only made an ephemeral" eventually says service OK
 end_knockers
+eventually eval '[[ $(value "$a" fenced) == 0 ]]'
+stop_mount "$a"
+check "a mount that fences nobody leaves no record" test ! -e "$record"
 
 echo "# in a container, whose first process leads the group of all that it starts"
 cat >"$WORK/contained" <<'END'

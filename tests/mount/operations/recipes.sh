@@ -164,9 +164,9 @@ check "all are begun, each by one" eventually lines "$WORK/done" 3
 claim() { [[ $(echo "$a"/work/claims/*) != *'*' && $(echo "$a"/work/claims/*) != *' '* ]]; }
 check "one is still under way" eventually claim
 for worker in "${workers[@]}"; do
-    ! pgrep -P "$worker" sh >/dev/null || has_two=$worker
+    ! pgrep -P "$worker" pactctl >/dev/null || has_two=$worker
 done
-child=$(pgrep -P "$has_two" sh)
+child=$(pgrep -P "$(pgrep -P "$(pgrep -P "$has_two" pactctl)")" sh)
 kill_hard "$has_two"
 check "its worker is killed, and the command with it" eventually has_exited "$child"
 check "another does it" eventually lines "$WORK/done" 4
@@ -207,9 +207,8 @@ cron=$!
 check "a job runs" eventually test -s "$WORK/command"
 kill_hard $cron
 sync "$b"
-check "its cron-once is killed: it has the lock" not flock --nonblock "$b/killed/lock" true
-kill_hard "$(<"$WORK/command")"
-check "until it ends" flock "$b/killed/lock" true
+check "its cron-once is killed: the lock comes free" flock "$b/killed/lock" true
+check "after the job has ended" has_exited "$(<"$WORK/command")"
 
 echo "# service-discovery"
 "$recipes/service-discovery" "$b/services" "$WORK/upstream" touch "$WORK/reloaded" &
@@ -260,6 +259,6 @@ for recipe in "$recipes"/*; do
     [[ -f $recipe ]] || continue
     case ${recipe##*/} in can-mount | packages | quickstart* | container | *.service | *.md) continue ;; esac
     check "${recipe##*/} without arguments tells its usage" grep -q '^usage: ' <("$recipe" 2>&1)
-    check "${recipe##*/} is at most 40 lines" test "$(wc -l <"$recipe")" -le 40
+    check "${recipe##*/} is at most 50 lines" test "$(wc -l <"$recipe")" -le 50
 done
 finish

@@ -165,7 +165,6 @@ on 1 work-queue @/long work sh -c "read -r x <'$WORK/gate'" 2>/dev/null &
 worker=$!
 check "work-queue: an item is begun" eventually holders long/claims 1
 sync "$c" && rmdir "$c"/long/claims/*
-echo go >"$WORK/gate"
 check "who loses its claim ends with 1" ends_with 1 $worker
 
 echo "# two-phase-commit: a participant is killed where it writes"

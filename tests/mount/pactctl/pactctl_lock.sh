@@ -50,6 +50,17 @@ token=$(ctl lock /l sh -c 'echo $PACTFS_LOCK_ZXID')
 # shellcheck disable=SC2016
 check "a token that grows" test "$(ctl lock /l sh -c 'echo $PACTFS_LOCK_ZXID')" -gt "$token"
 
+exits 2 "lock: bad option or value: 0.5" ctl lock -t 0.5 /l true
+check "-t sets the timeout of the session" grep -q '"timeout_ms":77000' <(ctl lock -t 77 /l "$PACT_BIN/pactctl" -s "$SERVERS" -j sessions)
+# shellcheck disable=SC2016
+daemon=(sh -c 'setsid sleep 1000 >/dev/null & echo $!')
+check "what outlives the command is ended" has_exited "$(ctl lock /l "${daemon[@]}")"
+check "  but not with -o" kill "$(ctl lock -o /l "${daemon[@]}")"
+exits 1 "is not in a mount of pactfs" ctl hold "$WORK" true
+freeze "$(worker_of "$(mount_pid "$mnt")")"
+gives "-m waits for no mount" x ctl lock -m /l echo x
+kill -CONT "$(worker_of "$(mount_pid "$mnt")")"
+
 echo "# with flock on a mount"
 mkfifo "$WORK/go"
 begin /l sh -c "cat '$WORK/go'"

@@ -15,8 +15,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 60000, NOTIFY_INC_EPOCH = 8, NOTIFY_PRUNE = 9, MOVE_BENEATH = 0x200 };
-#define NEW_EPOCHS (1ull << 63) /* These are not flags of the kernel. */
+enum { WAIT_MS = 60000, NOTIFY_PRUNE = 9, MOVE_BENEATH = 0x200 };
+/* These are not flags of the kernel. */
 #define PRUNING    (1ull << 62)
 #define BENEATH    (1ull << 61)
 #define IDENTITIES (1ull << 60)
@@ -29,17 +29,11 @@ static const struct feature {
     {"shared_mappings", "files cannot be mapped shared (Linux 6.6 can)", 1ull << 36},
     {"resent_calls", "calls are not sent again to a new worker, so the mount ends with its worker (Linux 6.9 can)",
      1ull << 39},
-    {"new_epochs", "all names cannot be voided at once, so none are kept (Linux 6.16 can)", NEW_EPOCHS},
+    {"expiring_names", "a name cannot expire, so none are kept (Linux 6.5 can)", 1ull << 35},
     {"pruning", "it cannot be told to forget what is not in use (Linux 6.18 can)", PRUNING},
     {"mounting_beneath", "a mount cannot take the place of a dead one at once (Linux 6.5 can)", BENEATH},
     {"process_identities", "a process cannot be told from an earlier one with its number (Linux 6.9 can)", IDENTITIES},
 };
-
-static bool begins_epoch(int fd)
-{
-    struct fuse_out_header notification = {sizeof notification, NOTIFY_INC_EPOCH, 0};
-    return write(fd, &notification, sizeof notification) == (ssize_t)sizeof notification;
-}
 
 static bool prunes_nothing(int fd)
 {
@@ -96,9 +90,8 @@ static bool ask(const char *dir, uint64_t *flags)
     ssize_t len = poll(&ready, 1, WAIT_MS) == 1 ? read(fd, &request, sizeof request) : 0;
     bool begun =
         len > (ssize_t)sizeof request.header && request.header.opcode == FUSE_INIT && answer(fd, request.header.unique);
-    *flags = request.init.flags | (uint64_t)request.init.flags2 << 32 | (begins_epoch(fd) ? NEW_EPOCHS : 0) |
-             (prunes_nothing(fd) ? PRUNING : 0) | (mounts_beneath() ? BENEATH : 0) |
-             (identity_of(getpid()) != identity_of(1) ? IDENTITIES : 0);
+    *flags = request.init.flags | (uint64_t)request.init.flags2 << 32 | (prunes_nothing(fd) ? PRUNING : 0) |
+             (mounts_beneath() ? BENEATH : 0) | (identity_of(getpid()) != identity_of(1) ? IDENTITIES : 0);
     umount2(dir, MNT_DETACH);
     close(fd);
     return begun;
@@ -112,7 +105,7 @@ int main(int argc, char **argv)
     while (feature < end && (argc != 2 || strcmp(feature->name, argv[1]) != 0))
         feature++;
     if (feature == end || !mkdtemp(dir)) {
-        fprintf(stderr, "usage: kernel_can shared_mappings|resent_calls|new_epochs|pruning|mounting_beneath|"
+        fprintf(stderr, "usage: kernel_can shared_mappings|resent_calls|expiring_names|pruning|mounting_beneath|"
                         "process_identities\n");
         return 2;
     }

@@ -25,6 +25,7 @@ check "a listed command is answered" grep -q zk_znode_count <(from_afar mntr --z
 check "another command is still refused" grep -q whitelist <(from_afar cons --zookeeper-words 'conf, mntr')
 check "a star allows every command" grep -q queued= <(from_afar cons --zookeeper-words '*')
 check "each line of conf has a value" not grep -v '^[A-Za-z]*=.' <(from_afar conf --zookeeper-words conf)
+check "a session lasts at least 4 seconds by default" grep -qx minSessionTimeout=4000 <(from_afar conf --zookeeper-words conf)
 pactd_refuses '"mnrt" is not a four-letter command' --zookeeper-words conf,mnrt
 pactd_refuses 'the list is empty' --zookeeper-ensemble ' '
 pactd_refuses 'is for --zookeeper-tls' --zookeeper-crl /dev/null

@@ -9,6 +9,7 @@
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/processes/author.h"
+#include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
 
 enum name_call { CALL_MKDIR, CALL_MKNOD, CALL_SYMLINK, CALL_CREATE, CALL_LINK, CALL_UNLINK, CALL_RMDIR, CALL_RENAME };
@@ -125,11 +126,12 @@ static void announce_change(fuse_req_t req, struct name_change change)
     struct mount *mount = mount_of(req);
     files_wait_closing(mount->files, 0);
     const struct concerned concerned = find_concerned(mount, &change);
-    if (is_clear(mount, &concerned)) {
+    /* A fenced caller has nothing to announce. The handler knows whether the call takes a lost lock again. */
+    if (is_clear(mount, &concerned) || fence_check(req) != ERR_OK) {
         handle_change(req, &change);
         return;
     }
-    int code = mount_may_change(req);
+    int code = mount_writable(mount);
     if (code != ERR_OK) {
         reply_code(req, code);
         return;
@@ -161,6 +163,13 @@ static void announce_change(fuse_req_t req, struct name_change change)
         handle_change(req, &change);
     else /* A file without a name fails again if the kernel repeats the call. */
         reply_code(req, unnamed_is(change.other) ? code : commits_code_for_path(code));
+}
+
+void announce_release(struct written *written, struct call *call)
+{
+    struct actor actor = {.family = family_of_thread(fuse_req_ctx(call->req)->pid)};
+    files_trace_foreign(call->mount, NULL, &actor.family);
+    written_announce(written, &(struct announcement){.releases = true}, &actor, &call->waiter);
 }
 
 /* --- the handlers --- */

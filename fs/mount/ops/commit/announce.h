@@ -8,4 +8,8 @@
 /* Returns `operations` with those handlers wrapped. `operations` outlives the mount. */
 struct fuse_lowlevel_ops announce_route(const struct fuse_lowlevel_ops *operations);
 
+/* Lets the call wait for the writes that the next holder of a lock must see. The caller holds the lock of the files,
+ * and commits_await follows. */
+void announce_release(struct written *written, struct call *call);
+
 #endif

@@ -96,7 +96,7 @@ static struct committer look_at_handle(struct handle *handle)
     if (handle->origin && origin_is_moot(handle->mount, handle->origin))
         handle_end_origin(handle);
     const struct committer committer = {handle->origin != NULL,
-                                        handle_lost(handle) || fence_holds(handle->mount, handle->mode.opener),
+                                        handle_lost(handle) || fence_holds(handle->mount, handle->mode.opener, 0),
                                         handle->control == CONTROL_NONE ? handle->voider : 0};
     pthread_mutex_unlock(&handle->lock);
     return committer;

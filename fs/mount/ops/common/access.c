@@ -1,6 +1,7 @@
 #include "fs/mount/ops/common/access.h"
 
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <sys/stat.h>
 
 #include "fs/mount/base/inode_attr.h"
@@ -15,16 +16,30 @@ static bool in_group(const struct fuse_ctx *ctx, gid_t gid)
     return ctx->gid == gid || process_in_group(ctx->pid, gid);
 }
 
+static bool is_capable(const struct fuse_ctx *ctx, int capability, const struct node_stat *stat)
+{
+    return ctx->uid == 0 || process_is_capable(ctx->pid, capability, stat->uid, stat->gid);
+}
+
+static bool overrides_mode(const struct fuse_ctx *ctx, const struct node_stat *stat, int mask)
+{
+    const bool executes = (mask & X_OK) && stat->kind == KIND_FILE;
+    if (executes && !(stat->mode & 0111))
+        return false;
+    return is_capable(ctx, CAP_DAC_OVERRIDE, stat) ||
+           (!executes && !(mask & W_OK) && is_capable(ctx, CAP_DAC_READ_SEARCH, stat));
+}
+
 int access_allowed_for(const struct fuse_ctx *ctx, const struct node_stat *stat, int mask)
 {
     unsigned bits = stat->mode;
     if (ctx->uid == 0)
-        return (mask & X_OK) && stat->kind == KIND_FILE && !(bits & 0111) ? ERR_ACCESS : ERR_OK;
+        return overrides_mode(ctx, stat, mask) ? ERR_OK : ERR_ACCESS;
     if (ctx->uid == stat->uid)
         bits >>= 6;
     else if (in_group(ctx, stat->gid))
         bits >>= 3;
-    return ((unsigned)mask & ~bits & 7) ? ERR_ACCESS : ERR_OK;
+    return ((unsigned)mask & ~bits & 7) && !overrides_mode(ctx, stat, mask) ? ERR_ACCESS : ERR_OK;
 }
 
 /* Returns the stat with the buffered attributes that the caller sees. */
@@ -57,8 +72,10 @@ int access_check(fuse_req_t req, const struct node_stat *stat, int mask)
 
 static bool owns(fuse_req_t req, const struct node_stat *stat)
 {
-    uid_t uid = fuse_req_ctx(req)->uid;
-    return uid == 0 || uid == as_staged(req, stat).uid;
+    const struct fuse_ctx *ctx = fuse_req_ctx(req);
+    struct node_stat staged = as_staged(req, stat);
+    staged.gid = ctx->gid; /* The kernel does not ask here whether the group is mapped. */
+    return ctx->uid == staged.uid || is_capable(ctx, CAP_FOWNER, &staged);
 }
 
 /* An owner may give a file to one of the owner's own groups. Only root may give it to another user. */
@@ -67,7 +84,7 @@ static bool may_give(fuse_req_t req, const struct node_stat *stat, const struct 
     const struct fuse_ctx *ctx = fuse_req_ctx(req);
     const bool user = (to_set & FUSE_SET_ATTR_UID) && attr->st_uid != stat->uid;
     const bool group = (to_set & FUSE_SET_ATTR_GID) && attr->st_gid != stat->gid && !in_group(ctx, attr->st_gid);
-    return ctx->uid == 0 || (ctx->uid == stat->uid && !user && !group);
+    return (ctx->uid == stat->uid && !user && !group) || is_capable(ctx, CAP_CHOWN, stat);
 }
 
 /* Returns whether the new mode is the kernel's own doing: it clears the set-ID bits when anybody writes to a file. */
@@ -100,7 +117,8 @@ int access_check_setattr(fuse_req_t req, const struct node_stat *stat, struct st
     if ((to_set & FUSE_SET_ATTR_MODE) && !clears_set_id(req, stat, attr, to_set)) {
         if (!owns(req, stat))
             return ERR_NOT_PERMITTED;
-        if (ctx->uid != 0 && !in_group(ctx, to_set & FUSE_SET_ATTR_GID ? attr->st_gid : stat->gid))
+        if ((attr->st_mode & S_ISGID) && !in_group(ctx, to_set & FUSE_SET_ATTR_GID ? attr->st_gid : stat->gid) &&
+            !is_capable(ctx, CAP_FSETID, stat))
             attr->st_mode &= ~(mode_t)S_ISGID;
     }
     return to_set & FUSE_SET_ATTR_SIZE ? access_allowed(req, stat, W_OK) : check_times(req, stat, to_set);
@@ -111,7 +129,11 @@ int access_allowed_remove(fuse_req_t req, const struct node_stat *parent, const 
     int code = access_allowed(req, parent, W_OK | X_OK);
     if (code != ERR_OK || !(parent->mode & S_ISVTX))
         return code;
-    return owns(req, parent) || owns(req, child) ? ERR_OK : ERR_NOT_PERMITTED;
+    const struct fuse_ctx *ctx = fuse_req_ctx(req);
+    const struct node_stat staged = as_staged(req, child);
+    return ctx->uid == parent->uid || ctx->uid == staged.uid || is_capable(ctx, CAP_FOWNER, &staged)
+               ? ERR_OK
+               : ERR_NOT_PERMITTED;
 }
 
 int access_of_flags(int flags)

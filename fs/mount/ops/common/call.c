@@ -91,6 +91,8 @@ static void done(void *arg, const struct result *result)
     if (call->submitted_ns && result->zxid)
         files_compare_clocks(call->mount, result->zxid, call->submitted_ns);
     bool again = waits_for_outcome(call) && result->code == ERR_OUTCOME_UNKNOWN;
+    if (call->owning.makes && !again) /* The next call of the process must find it as the owner. */
+        owner_settle(call->mount, &call->owning, result);
     request_set_unique(call->unique);
     call->finish(call, result);
     request_set_unique(0);
@@ -108,7 +110,7 @@ static int look_at_session(const struct call *call, const struct request *reques
     *session = atomic_load(&call->mount->own_session);
     if (!*session || (call->session && call->session != *session))
         return ERR_SESSION_EXPIRED;
-    return request->kind == OP_UNLOCK || !call->req ? ERR_OK : fence_check(call->req);
+    return request->kind == OP_UNLOCK || !call->req ? ERR_OK : fence_check_claim(call->req, call->claim);
 }
 
 /* Returns true, and finishes the call, if the kernel resent it and the previous worker had already submitted it. The

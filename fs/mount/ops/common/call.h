@@ -44,6 +44,7 @@ struct call {
     struct alarm alarm;      /* Lets it go on in the thread of writeback.h. */
 
     uint64_t session;      /* Unless this is 0, the request is refused under any other session. */
+    uint64_t claim;        /* What the request prepares or takes (claim.h), or 0. */
     struct author author;  /* The author of a commit. For other calls, call_submit names the caller of `req`. */
     uint64_t submitted_ns; /* When a change was submitted (clock.h), or 0 if the call changes nothing. */
 

@@ -17,8 +17,13 @@ bool mount_ghost(struct mount *mount, fuse_req_t req)
 
 int mount_may_change(fuse_req_t req)
 {
+    return mount_may_claim(req, 0);
+}
+
+int mount_may_claim(fuse_req_t req, uint64_t claim)
+{
     struct mount *mount = mount_of(req);
-    int code = mount->read_only ? ERR_READ_ONLY : fence_check(req);
+    int code = mount->read_only ? ERR_READ_ONLY : fence_check_claim(req, claim);
     return code != ERR_OK ? code : client_writable(mount->client);
 }
 

@@ -11,6 +11,8 @@ bool mount_ghost(struct mount *mount, fuse_req_t req);
  * the caller is fenced (fence.h). A following call_submit sends its request only under the session that was checked
  * here. */
 int mount_may_change(fuse_req_t req);
+/* Does the same for a call that only prepares or takes this claim (claim.h). */
+int mount_may_claim(fuse_req_t req, uint64_t claim);
 
 /* Returns whether this mount shows a znode. An unborn file is shown only where it is being written, and not while it is
  * being removed. */

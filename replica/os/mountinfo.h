@@ -1,6 +1,6 @@
 /* mountinfo.h - reads the kernel's table of the mounts in a process's namespace (proc(5)). */
-#ifndef PACT_MOUNT_MOUNTINFO_H
-#define PACT_MOUNT_MOUNTINFO_H
+#ifndef PACT_MOUNTINFO_H
+#define PACT_MOUNTINFO_H
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@ struct mountinfo {
     FILE *file; /* NULL: the table cannot be read, and has no lines */
     long long id, parent;
     dev_t device;
-    char *root, *point, *source; /* without escapes; valid until the next line */
+    char *root, *point, *type, *source; /* without escapes; valid until the next line */
     char *text;
     size_t room;
 };

@@ -1,4 +1,4 @@
-#include "fs/mount/base/mountinfo.h"
+#include "replica/os/mountinfo.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +52,8 @@ static bool parse_mount(struct mountinfo *table)
     char *source = type ? strchr(type + strlen(" - "), ' ') : NULL;
     if (!table->root || !source)
         return false;
+    *source = 0;
+    table->type = type + strlen(" - ");
     table->source = source + 1;
     table->source[strcspn(table->source, " ")] = 0;
     unescape_octal(table->source);

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "fs/pactctl/tool/pactctl.h"
+#include "fs/client/txn/operation.h"
 
 #define BLANKS            " \t"
 #define ESCAPED_IN_QUOTES "\"\\$`"

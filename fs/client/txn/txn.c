@@ -1,0 +1,75 @@
+#include "fs/client/txn/txn.h"
+
+#include <ctype.h>
+#include <getopt.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+
+/* The value of a create is optional, so "create /colour #fff" would silently make a directory. */
+static bool loses_value(const struct request *op, const char *comment)
+{
+    return op->kind == OP_CREATE && op->create.data.at == NULL && comment != NULL && strcspn(comment, " \t") > 0;
+}
+
+static char *add_operation(struct txn *txn, char *line, size_t number)
+{
+    static const struct option options[] = {{"if-version", required_argument, NULL, 'v'}, {0}};
+    struct words words;
+    const char *unsplit = words_split(line, &words);
+    if (unsplit != NULL)
+        return mem_text(unsplit);
+    if (words.count == 0)
+        return NULL;
+    if (txn->count == LIMIT_MULTI_OPS)
+        return mem_format("more than %u operations", LIMIT_MULTI_OPS);
+    for (char *letter = words.list[0]; *letter != '\0'; letter++)
+        *letter = (char)tolower((unsigned char)*letter);
+    size_t at = txn->count;
+    char *wrong = find_repeat(words.count, words.list, "t:", options);
+    if (wrong == NULL)
+        wrong = parse_request(words.count, words.list, &txn->ops[at], txn->edits[at], NULL);
+    if (wrong != NULL)
+        return wrong;
+    if (txn->ops[at].kind == OP_CREATE && txn->ops[at].create.lifetime.ephemeral)
+        return mem_format("create -e: it would be gone with this command, so a txn cannot create an ephemeral znode");
+    if (loses_value(&txn->ops[at], words.comment))
+        return mem_format("#%s may be a value or a comment: put a value in quotes, or a blank after the #",
+                          words.comment);
+    txn->line_numbers[at] = number;
+    txn->count++;
+    return NULL;
+}
+
+char *txn_parse(struct txn *txn, size_t len)
+{
+    static pthread_mutex_t getopt_lock = PTHREAD_MUTEX_INITIALIZER;
+    char *wrong = NULL;
+    size_t number = 0;
+    pthread_mutex_lock(&getopt_lock);
+    for (size_t at = 0; wrong == NULL && at < len;) {
+        char *line = txn->text + at;
+        const char *end = memchr(line, '\n', len - at);
+        const size_t line_len = end != NULL ? (size_t)(end - line) : len - at;
+        line[line_len] = '\0';
+        number++;
+        wrong = strlen(line) == line_len ? add_operation(txn, line, number) : mem_text("a NUL byte");
+        at += line_len + 1;
+    }
+    pthread_mutex_unlock(&getopt_lock);
+    char *message = wrong != NULL ? mem_format("line %zu: %s", number, wrong) : NULL;
+    free(wrong);
+    return message;
+}
+
+void txn_free(struct txn *txn)
+{
+    if (txn == NULL)
+        return;
+    for (size_t i = 0; i < txn->count; i++)
+        free(txn->made[i]);
+    free(txn->text);
+    free(txn);
+}

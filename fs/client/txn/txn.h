@@ -1,0 +1,34 @@
+/* txn.h - a transaction as lines of text, for `pactctl txn` and for .pact/txn in a mount. */
+#ifndef PACT_TXN_H
+#define PACT_TXN_H
+
+#include "fs/client/txn/operation.h"
+
+/* Allocate it with mem_new. */
+struct txn {
+    char *text; /* Owned. The requests borrow from it. */
+    struct request ops[LIMIT_MULTI_OPS];
+    struct edit edits[LIMIT_MULTI_OPS][2];
+    size_t line_numbers[LIMIT_MULTI_OPS];
+    size_t count;
+    char *made[LIMIT_MULTI_OPS]; /* The names that its numbered creates have led to, or NULL. */
+};
+
+/* Parses the first `len` bytes of txn->text, which text_clean has prepared. Returns NULL, or a message that names the
+ * line, which the caller frees. Any thread may call it. */
+char *txn_parse(struct txn *txn, size_t len);
+void txn_free(struct txn *txn); /* NULL is allowed. */
+
+bool txn_is_numbered(const struct request *op);
+
+/* The result of a multi names only its last znode. So a lister passes to txn_add_name the children of a directory that
+ * the transaction has created. It returns false if it cannot. */
+struct txn_names;
+typedef bool txn_lister(void *arg, struct where directory, struct txn_names *names);
+void txn_add_name(struct txn_names *names, struct bytes name);
+/* Fills in txn->made. Returns false if a name stays unknown. */
+bool txn_learn_names(struct txn *txn, txn_lister *list, void *arg);
+/* Returns the path that a create has led to, which the caller frees. */
+char *txn_created_path(const struct txn *txn, size_t index);
+
+#endif

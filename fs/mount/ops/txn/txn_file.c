@@ -1,0 +1,306 @@
+#include "fs/mount/ops/txn/txn_file.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <uthash.h>
+
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/txn/txn_run.h"
+#include "fs/mount/processes/fence.h"
+#include "fs/mount/processes/inquiry.h"
+#include "fs/mount/processes/process.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+
+/* No handle has such a number. The other bits are the kernel's number of the open, which no later worker sees again. */
+#define TXN_FH (1ULL << 61)
+
+enum txn_state {
+    TXN_COLLECTS, /* The text is the input so far. */
+    TXN_REFUSED,  /* The text is a refusal that nobody has read. The rest of the input is refused too. */
+    TXN_RUNS,     /* A read waits for the commit, and there is no text. */
+    TXN_ANSWERS,  /* The text is the result. A write begins the next transaction. */
+};
+
+struct txn_file {
+    uint64_t fh;
+    enum txn_state state;
+    /* A privileged program that inherits the descriptor must not lend its rights to the opener's text. */
+    uid_t uid;
+    gid_t gid;
+    pid_t writer; /* The process that has written last. */
+    char *text;
+    size_t len, room;
+    int code;          /* What a read at the end of the result fails with, or ERR_OK. */
+    uint64_t base;     /* The offset at which the result begins. */
+    size_t read_bytes; /* The size of the read that waits. */
+    UT_hash_handle hh;
+};
+
+static const struct fuse_lowlevel_ops *others;
+
+/* A process serves one mount. No other lock is taken under this one. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct txn_file *files;
+static size_t text_bytes; /* The sum of `len`, which includes the texts that are being committed. */
+
+/* --- under the lock --- */
+
+static struct txn_file *find_txn(uint64_t fh)
+{
+    struct txn_file *file;
+    HASH_FIND(hh, files, &fh, sizeof fh, file);
+    return file;
+}
+
+static struct txn_file *add_txn(fuse_req_t req, uint64_t fh)
+{
+    struct txn_file *file = mem_new(sizeof *file);
+    *file = (struct txn_file){.fh = fh, .uid = fuse_req_ctx(req)->uid, .gid = fuse_req_ctx(req)->gid};
+    HASH_ADD(hh, files, fh, sizeof file->fh, file);
+    return file;
+}
+
+/* Takes over the text, which may be NULL. */
+static void enter_state(struct txn_file *file, enum txn_state state, int code, char *text)
+{
+    text_bytes -= file->len;
+    free(file->text);
+    file->state = state;
+    file->code = code;
+    file->text = text;
+    file->room = file->len = text ? strlen(text) : 0;
+    text_bytes += file->len;
+}
+
+/* The text of a descriptor from an earlier worker is lost, and so is any result but that of a read under way. */
+static struct txn_file *txn_of(fuse_req_t req, uint64_t fh)
+{
+    struct txn_file *file = find_txn(fh);
+    struct result result = {.code = ERR_OUTCOME_UNKNOWN};
+    if (file)
+        return file;
+    file = add_txn(req, fh);
+    file->uid = (uid_t)-1;
+    (void)request_resumed(mount_of(req), request_unique() | REQUEST_INDIRECT, &result);
+    enter_state(file, TXN_REFUSED, result.code, txn_resumed_text(&result));
+    return file;
+}
+
+static int may_use(fuse_req_t req, const struct txn_file *file, bool writes)
+{
+    if (file->uid == (uid_t)-1)
+        return writes ? ERR_SESSION_EXPIRED : ERR_OK;
+    if (file->uid != fuse_req_ctx(req)->uid || file->gid != fuse_req_ctx(req)->gid)
+        return ERR_ACCESS;
+    return file->state == TXN_RUNS ? ERR_BUSY : ERR_OK;
+}
+
+static size_t count_newlines(const char *text, size_t len)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < len; i++)
+        count += text[i] == '\n';
+    return count;
+}
+
+static void refuse_input(struct txn_file *file, size_t more_lines, int code, const char *reason)
+{
+    if (file->state == TXN_COLLECTS)
+        enter_state(file, TXN_REFUSED, code,
+                    txn_failure_text(count_newlines(file->text, file->len) + more_lines + 1, code, reason));
+}
+
+static int collect_text(struct txn_file *file, const char *at, size_t len)
+{
+    if (file->state == TXN_ANSWERS)
+        enter_state(file, TXN_COLLECTS, ERR_OK, NULL);
+    if (file->state == TXN_COLLECTS && len > LIMIT_TXN_TEXT_BYTES - file->len)
+        refuse_input(file, count_newlines(at, LIMIT_TXN_TEXT_BYTES - file->len), ERR_TOO_BIG, NULL);
+    else if (text_bytes + len > LIMIT_TXN_MOUNT_BYTES)
+        refuse_input(file, 0, ERR_NO_SPACE, "the open transactions of this mount have too much text");
+    if (file->state == TXN_REFUSED)
+        return file->code;
+    file->text = mem_reserve(file->text, &file->room, file->len + len + 1, 1);
+    memcpy(file->text + file->len, at, len);
+    file->len += len;
+    text_bytes += len;
+    return ERR_OK;
+}
+
+/* Gives up the lock. A reader may begin where its writes have ended, or seek to the start. */
+static void reply_result(fuse_req_t req, struct txn_file *file, uint64_t offset, size_t size)
+{
+    assert(file->state == TXN_ANSWERS);
+    file->base = number_min(file->base, offset);
+    const size_t from = (size_t)number_min(offset - file->base, file->len),
+                 len = (size_t)number_min(size, file->len - from);
+    char *piece = len ? mem_copy(file->text + from, len) : NULL;
+    const int code = len ? ERR_OK : file->code;
+    pthread_mutex_unlock(&lock);
+    if (code != ERR_OK)
+        reply_code(req, code);
+    else
+        fuse_reply_buf(req, piece, len);
+    free(piece);
+}
+
+/* --- the handlers --- */
+
+static bool is_txn(fuse_ino_t ino)
+{
+    return control_is(ino) && control_kind(ino) == CONTROL_TXN;
+}
+
+static void forget_txn(uint64_t fh)
+{
+    pthread_mutex_lock(&lock);
+    struct txn_file *file = find_txn(fh);
+    if (file) {
+        enter_state(file, TXN_COLLECTS, ERR_OK, NULL);
+        HASH_DEL(files, file);
+    }
+    pthread_mutex_unlock(&lock);
+    free(file);
+}
+
+/* A descriptor that cannot read could never commit. */
+static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    if (!is_txn(ino)) {
+        others->open(req, ino, fi);
+        return;
+    }
+    int code = access_of_flags(fi->flags) & W_OK ? mount_may_change(req) : ERR_OK;
+    if (code == ERR_OK && !(access_of_flags(fi->flags) & R_OK))
+        code = ERR_INVALID;
+    fi->fh = TXN_FH | request_unique();
+    fi->direct_io = 1;
+    pthread_mutex_lock(&lock);
+    if (HASH_COUNT(files) >= LIMIT_HANDLES)
+        code = ERR_TOO_MANY;
+    if (code == ERR_OK)
+        (void)add_txn(req, fi->fh);
+    pthread_mutex_unlock(&lock);
+    if (code != ERR_OK)
+        reply_code(req, code);
+    else if (fuse_reply_open(req, fi))
+        forget_txn(fi->fh);
+}
+
+static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset,
+                      struct fuse_file_info *fi)
+{
+    if (!is_txn(ino)) {
+        others->write(req, ino, at, len, offset, fi);
+        return;
+    }
+    const pid_t writer = process_of(fuse_req_ctx(req)->pid);
+    int code = fence_check(req);
+    pthread_mutex_lock(&lock);
+    struct txn_file *file = txn_of(req, fi->fh);
+    if (code == ERR_OK)
+        code = may_use(req, file, true);
+    if (code != ERR_OK && file->state == TXN_ANSWERS) /* The last result must not pass for that of this text. */
+        enter_state(file, TXN_COLLECTS, ERR_OK, NULL);
+    if (code == ERR_OK)
+        code = collect_text(file, at, len);
+    else
+        refuse_input(file, 0, code, NULL);
+    file->writer = writer;
+    pthread_mutex_unlock(&lock);
+    reply_written(req, code, len);
+}
+
+/* The kernel releases no file while a read of it is under way. */
+static void finish_txn(fuse_req_t req, void *arg, int code, char *result)
+{
+    struct txn_file *file = arg;
+    pthread_mutex_lock(&lock);
+    assert(file->state == TXN_RUNS);
+    enter_state(file, TXN_ANSWERS, code, result);
+    reply_result(req, file, file->base, file->read_bytes);
+}
+
+/* Gives up the lock. */
+static void commit_text(fuse_req_t req, struct txn_file *file, uint64_t directory, size_t read_bytes)
+{
+    char *text = file->text;
+    const size_t len = file->len;
+    file->text = NULL;
+    file->state = TXN_RUNS;
+    file->read_bytes = read_bytes;
+    pthread_mutex_unlock(&lock);
+    txn_run(req, directory, text, len, finish_txn, file);
+}
+
+static void read_txn(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
+{
+    if (!is_txn(ino)) {
+        others->read(req, ino, size, offset, fi);
+        return;
+    }
+    pthread_mutex_lock(&lock);
+    struct txn_file *file = txn_of(req, fi->fh);
+    const int code = fi->lock_owner ? may_use(req, file, false) : ERR_INVALID; /* All descriptors share the pages. */
+    if (code != ERR_OK) {
+        pthread_mutex_unlock(&lock);
+        reply_code(req, code);
+        return;
+    }
+    if (file->state != TXN_ANSWERS)
+        file->base = (uint64_t)offset;
+    if (file->state == TXN_COLLECTS && file->len) {
+        commit_text(req, file, control_id(ino), size);
+        return;
+    }
+    file->state = TXN_ANSWERS;
+    reply_result(req, file, (uint64_t)offset, size);
+}
+
+/* The shell that has started a killed writer may still read. */
+static void flush_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    if (!is_txn(ino)) {
+        others->flush(req, ino, fi);
+        return;
+    }
+    const pid_t tid = fuse_req_ctx(req)->pid, pid = process_of(tid);
+    pthread_mutex_lock(&lock);
+    struct txn_file *file = find_txn(fi->fh);
+    const bool has_written = file && file->state == TXN_COLLECTS && file->len && file->writer == pid;
+    pthread_mutex_unlock(&lock);
+    if (has_written && inquire_killed(mount_of(req)->fdtables, pid, tid) == ANSWER_YES) {
+        pthread_mutex_lock(&lock);
+        refuse_input(file, 0, ERR_ROLLED_BACK, "the writer was killed");
+        pthread_mutex_unlock(&lock);
+    }
+    reply_code(req, ERR_OK);
+}
+
+static void release_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    if (!is_txn(ino)) {
+        others->release(req, ino, fi);
+        return;
+    }
+    forget_txn(fi->fh);
+    reply_code(req, ERR_OK);
+}
+
+struct fuse_lowlevel_ops txn_route(const struct fuse_lowlevel_ops *operations)
+{
+    struct fuse_lowlevel_ops routed = *operations;
+    others = operations;
+    routed.open = open_txn;
+    routed.write = write_txn;
+    routed.read = read_txn;
+    routed.flush = flush_txn;
+    routed.release = release_txn;
+    return routed;
+}

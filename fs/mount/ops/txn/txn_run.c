@@ -1,0 +1,220 @@
+/* The steps are: commit the caller's buffered writes, bring the view up to date, fetch the directories on the paths,
+ * plan, submit, and find the numbered names. */
+#include "fs/mount/ops/txn/txn_run.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/client/text/escape.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/ops/commit/announce.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/common/subscribe.h"
+#include "fs/mount/ops/txn/txn_plan.h"
+#include "proto/base/memory.h"
+#include "proto/base/text.h"
+
+struct transaction {
+    struct txn_plan plan;
+    uint64_t unique, zxid;
+    unsigned attempts, fetches;
+    struct alarm alarm;
+    txn_finisher *finish;
+    void *arg;
+};
+
+/* --- results --- */
+
+/* Returns the text as a part of one line. The caller frees it. */
+static char *escaped_copy(const char *text)
+{
+    const size_t cap = ESCAPED * (strlen(text) + 1) + 1;
+    char *copy = mem_alloc(cap);
+    escape_line(text, copy, cap);
+    return copy;
+}
+
+char *txn_failure_text(size_t line, int code, const char *reason)
+{
+    char *shown = escaped_copy(reason ? reason : error_text(code));
+    const char *outcome = code == ERR_OUTCOME_UNKNOWN ? "" : "; nothing was done";
+    char *text = line ? mem_format("line %zu: %s%s\n", line, shown, outcome) : mem_format("%s%s\n", shown, outcome);
+    free(shown);
+    return text;
+}
+
+char *txn_resumed_text(const struct result *result)
+{
+    if (result->code == ERR_OK)
+        return mem_format("all done at zxid 0x%" PRIx64 "\n", result->zxid);
+    const bool is_unknown = result->code == ERR_OUTCOME_UNKNOWN;
+    return txn_failure_text(0, result->code,
+                            is_unknown ? "the mount has a new worker, so the outcome is not known" : NULL);
+}
+
+static char *success_text(const struct txn *txn, uint64_t zxid, bool knows_names)
+{
+    char *text = NULL;
+    size_t len = 0;
+    FILE *to = mem_check(open_memstream(&text, &len));
+    fprintf(to, "%zu done at zxid 0x%" PRIx64 "\n", txn->count, zxid);
+    for (size_t i = 0; knows_names && i < txn->count; i++) {
+        if (!txn_is_numbered(&txn->ops[i]))
+            continue;
+        char *path = txn_created_path(txn, i), *shown = escaped_copy(path);
+        fprintf(to, "%s\n", shown);
+        free(shown);
+        free(path);
+    }
+    if (!knows_names)
+        fputs("the created paths are unknown\n", to);
+    fclose(to);
+    return text;
+}
+
+static void end_transaction(struct transaction *run, int code, char *result)
+{
+    /* Runtimes take EAGAIN for a reason to read again. */
+    run->finish(run->plan.req, run->arg, code == ERR_BAD_VERSION ? ERR_ROLLED_BACK : code, result);
+    txn_free(run->plan.txn);
+    free(run);
+}
+
+static void fail_transaction(struct transaction *run, size_t line, int code, const char *reason)
+{
+    end_transaction(run, code, txn_failure_text(line, code, reason));
+}
+
+/* --- the steps --- */
+
+static struct call *step_of(struct transaction *run, void (*finish)(struct call *call, const struct result *result))
+{
+    struct call *call = call_new(run->plan.req, finish);
+    call->arg = run;
+    call->unique = 0;
+    call->interruptible = false; /* A read that the kernel restarts would find the text gone. */
+    return call;
+}
+
+/* A mount that is short of memory may evict one directory while it fetches the next. */
+static bool fetch_lacking(struct transaction *run, void (*finish)(struct call *call, const struct result *result))
+{
+    const bool fetches = run->plan.lacking && run->fetches++ < LIMIT_TXN_ATTEMPTS * LIMIT_MULTI_OPS;
+    if (fetches)
+        subscribe_submit(step_of(run, finish), run->plan.lacking, NEED_NAMES);
+    return fetches;
+}
+
+static bool list_made(void *arg, struct where directory, struct txn_names *names)
+{
+    struct transaction *run = arg;
+    struct mount *mount = mount_of(run->plan.req);
+    struct node_stat stat;
+    const uint64_t id = txn_plan_find(&run->plan, directory.path);
+    const struct node *node = state_node(client_lock(mount->client), id);
+    for (node = node ? node_first_child(node) : NULL; node; node = node_next_sibling(node)) {
+        node_stat(node, &stat);
+        if (stat.czxid == run->zxid)
+            txn_add_name(names, node_name(node));
+    }
+    client_unlock(mount->client);
+    return !run->plan.lacking;
+}
+
+static void name_entries(struct call *call, const struct result *result)
+{
+    struct transaction *run = call->arg;
+    const bool knows_names = txn_learn_names(run->plan.txn, list_made, run);
+    if (knows_names || result->code != ERR_OK || !fetch_lacking(run, name_entries))
+        end_transaction(run, ERR_OK, success_text(run->plan.txn, run->zxid, knows_names));
+}
+
+/* The usual transaction numbers only its last znode, which needs no search of the directory. */
+static void take_last_name(struct txn *txn, const struct result *result)
+{
+    size_t first = 0;
+    while (first < txn->count && !txn_is_numbered(&txn->ops[first]))
+        first++;
+    if (first + 1 == txn->count && result->name_len)
+        txn->made[first] = mem_text(result->name);
+}
+
+static void plan_soon(struct call *call, const struct result *result);
+
+static void finish_multi(struct call *call, const struct result *result)
+{
+    struct transaction *run = call->arg;
+    const struct txn_plan *plan = &run->plan;
+    const bool has_line = result->code != ERR_OK && result->zxid && result->failed < plan->count;
+    run->zxid = result->zxid;
+    if (result->code == ERR_OK) {
+        take_last_name(plan->txn, result);
+        name_entries(call, result);
+    } else if (has_line && result->failed < plan->pins && ++run->attempts < LIMIT_TXN_ATTEMPTS) {
+        call_sync(step_of(run, plan_soon));
+    } else {
+        fail_transaction(run, has_line ? plan->lines[result->failed] : 0, result->code, NULL);
+    }
+}
+
+static void plan_and_submit(struct alarm *alarm, bool stopping)
+{
+    struct transaction *run = (struct transaction *)(void *)((char *)alarm - offsetof(struct transaction, alarm));
+    struct txn_plan *plan = &run->plan;
+    const int code = stopping ? ERR_SESSION_EXPIRED : txn_plan_make(plan);
+    if (code == ERR_OK) {
+        struct call *call = step_of(run, finish_multi);
+        call->unique = run->unique | REQUEST_INDIRECT;
+        call_submit(call, &(struct request){.kind = OP_MULTI, .multi = {plan->ops, plan->count}});
+    } else if (stopping || !fetch_lacking(run, plan_soon)) {
+        fail_transaction(run, plan->line, code, plan->reason);
+    }
+}
+
+/* A plan reads /proc for each line, which must not hold up the client thread. */
+static void plan_soon(struct call *call, const struct result *result)
+{
+    struct transaction *run = call->arg;
+    run->alarm = (struct alarm){.ring = plan_and_submit};
+    if (result->code == ERR_OK)
+        writeback_set_alarm(call->mount->writeback, &run->alarm);
+    else
+        fail_transaction(run, 0, result->code == ERR_OUTCOME_UNKNOWN ? ERR_NO_QUORUM : result->code, NULL);
+}
+
+static void finish_earlier_writes(struct call *call, const struct result *result)
+{
+    if (result->code == ERR_OK)
+        call_sync(step_of(call->arg, plan_soon));
+    else
+        fail_transaction(call->arg, 0, ERR_IO, "an earlier write of this process cannot be committed");
+}
+
+void txn_run(fuse_req_t req, uint64_t directory, char *text, size_t len, txn_finisher *finish, void *arg)
+{
+    struct mount *mount = mount_of(req);
+    struct transaction *run = mem_new(sizeof *run);
+    struct txn *txn = run->plan.txn = mem_new(sizeof *txn);
+    txn->text = text;
+    run->plan.req = req;
+    run->plan.directory = directory;
+    run->unique = request_unique();
+    run->finish = finish;
+    run->arg = arg;
+    const char *unreadable = text_clean(text, &len);
+    char *wrong = unreadable ? mem_format("line 1: %s", unreadable) : txn_parse(txn, len);
+    if (!wrong && !txn->count)
+        wrong = mem_text("the text has no operation");
+    const int code = wrong ? ERR_INVALID : mount_may_change(req);
+    if (code != ERR_OK) {
+        fail_transaction(run, 0, code, wrong);
+        free(wrong);
+        return;
+    }
+    struct call *call = step_of(run, finish_earlier_writes);
+    files_wait_closing(mount->files, 0);
+    announce_release(files_lock(mount), call);
+    commits_await(call);
+}

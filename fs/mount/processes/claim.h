@@ -1,0 +1,23 @@
+/* claim.h - names what a process holds, so that a later process that takes the same thing can be recognised.
+ *
+ * A claim is a hash of a directory and a name, because a lock file may be created again. 0 is no claim. */
+#ifndef PACT_CLAIM_H
+#define PACT_CLAIM_H
+
+#include "fs/mount/base/mount.h"
+
+enum claim_kind { CLAIM_NODE = 0, CLAIM_FLOCK = 2, CLAIM_POSIX = 3 };
+
+uint64_t claim_of_name(struct where at, enum claim_kind kind);
+/* All sequential entries of a directory are one claim. */
+uint64_t claim_of_node(struct where at, const struct lifetime *lifetime);
+/* Returns 0 if the znode has no name. It takes client_lock. */
+uint64_t claim_of_lock(struct mount *mount, uint64_t id, enum lock_space space);
+
+/* Returns whether two claims differ at most in the kind of lock, which the open of a lock file does not tell. */
+static inline bool claims_are_alike(uint64_t first, uint64_t second)
+{
+    return (first | 1) == (second | 1);
+}
+
+#endif

@@ -1,0 +1,33 @@
+/* fence_table.h - the table that fence.c consults and fence_add.c fills. */
+#ifndef PACT_FENCE_TABLE_H
+#define PACT_FENCE_TABLE_H
+
+#include <pthread.h>
+
+#include "fs/mount/processes/fence.h"
+
+/* The first process of a pid namespace is an ancestor of all others, so its group never fences it. */
+enum { FIRST_PID = 1 };
+
+struct fence {
+    int signal;
+    pid_t init;                /* FIRST_PID if that process is a system's init, which is never fenced. Otherwise 0. */
+    struct handover *handover; /* NULL in a table that only finds the processes to signal. */
+    _Atomic bool told;         /* the log has said that some callers are invisible */
+    _Atomic uint64_t unseen;   /* the last loss that may fence invisible callers; 0: none */
+    _Atomic uint64_t losses;
+    _Atomic size_t count; /* of the list, for a look without the lock */
+    pthread_mutex_t lock;
+    struct fenced *list;
+    size_t capacity;
+};
+
+/* The caller of these holds the lock. */
+
+/* Returns whether the entry has this process, or else its group. The group may be 0. */
+bool fenced_covers(const struct fenced *fenced, pid_t pid, pid_t group);
+bool fence_covers(const struct fence *fence, pid_t pid, pid_t group);
+/* Copies the table to the handover, for the next worker. */
+void fence_save(const struct fence *fence);
+
+#endif

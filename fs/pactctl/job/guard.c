@@ -1,0 +1,140 @@
+#include "fs/pactctl/job/guard.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "fs/pactctl/tool/pactctl.h"
+#include "proto/base/number.h"
+#include "replica/os/clock.h"
+
+enum { RENEW_MS = 200 };
+
+enum job_state {
+    JOB_WAITS,
+    JOB_RUNS,
+    JOB_ENDED,  /* The command has ended by itself. */
+    JOB_LAPSED, /* The guard has ended the job. */
+};
+
+/* SIGCHLD makes the guard read these again. */
+struct guard_orders {
+    _Atomic enum job_state state;
+    _Atomic uint64_t until_ms; /* On clock_boot_ms. */
+    uint32_t kill_after_ms;
+    char variable[2 * LIMIT_PATH_BYTES];
+};
+
+/* --- in the guard --- */
+
+static void await_start(const struct guard_orders *orders, pid_t wrapper)
+{
+    sigset_t wakeup;
+    sigemptyset(&wakeup);
+    sigaddset(&wakeup, SIGCHLD);
+    while (getppid() == wrapper && orders->state == JOB_WAITS)
+        sigwaitinfo(&wakeup, NULL);
+    if (getppid() != wrapper)
+        _exit(EXIT_FAILED);
+}
+
+_Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
+{
+    struct guard_orders *orders = guard->orders;
+    struct runner *runner = &guard->runner;
+    prctl(PR_SET_NAME, "pact-guard"); /* `killall pactctl` must leave the guard to its work. */
+    prctl(PR_SET_PDEATHSIG, SIGCHLD);
+    runner_after_fork(runner, wrapper);
+    runner->relay = guard->relay;
+    await_start(orders, wrapper);
+    runner->kill_after_ms = orders->kill_after_ms;
+    if (orders->variable[0])
+        putenv(orders->variable);
+    runner->status = runner_start(runner, guard->command);
+    setsid();
+    while (runner->child != 0 && getppid() == wrapper && clock_boot_ms() < orders->until_ms)
+        runner_wait(runner, orders->until_ms);
+    const enum job_state state = runner->child != 0 ? JOB_LAPSED : JOB_ENDED;
+    if (state == JOB_LAPSED || runner->told_to_end || !guard->leaves_orphans)
+        runner_stop(runner);
+    orders->state = state;
+    runner->signal = runner->fatal_signal;
+    _exit(runner_end(runner, runner->status));
+}
+
+/* --- in pactctl --- */
+
+int guard_begin(struct guard *guard)
+{
+    const pid_t wrapper = getpid();
+    runner_begin(&guard->runner);
+    runner_relay_more(&guard->runner);
+    guard->runner.relay = RELAY_TO_CHILD;
+    guard->orders = mmap(NULL, sizeof *guard->orders, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    fflush(stdout);
+    guard->pid = guard->orders == MAP_FAILED ? -1 : fork();
+    if (guard->pid == 0)
+        be_guard(guard, wrapper);
+    return guard->pid > 0 ? EXIT_DONE : fail("%s: %s", guard->command[0], strerror(errno));
+}
+
+void guard_export(struct guard *guard, const char *name, const char *value)
+{
+    snprintf(guard->orders->variable, sizeof guard->orders->variable, "%s=%s", name, value);
+}
+
+/* The lease counts from before the question, because the answer may be late. */
+static int renew_orders(struct guard *guard, int (*renew)(void *arg, struct lease *lease), void *arg,
+                        struct lease *lease)
+{
+    const uint64_t asked_ms = clock_boot_ms();
+    const int code = renew(arg, lease);
+    guard->orders->until_ms = code == ERR_OK ? asked_ms + lease->remaining_ms : 0;
+    return code == ERR_OK && lease->remaining_ms == 0 ? ERR_SESSION_EXPIRED : code;
+}
+
+static int tell_lost_place(const struct guard *guard, const char *place, int code)
+{
+    return fail("%s: %s: %s is %s", place,
+                code == ERR_OK || code == ERR_SESSION_EXPIRED ? "the session was lost" : "it was taken away",
+                guard->command[0], guard->orders->state == JOB_WAITS ? "not started" : "ended");
+}
+
+int guard_run(struct guard *guard, const char *place, int (*renew)(void *arg, struct lease *lease), void *arg)
+{
+    struct runner *runner = &guard->runner;
+    struct guard_orders *orders = guard->orders;
+    struct lease lease = {0};
+    int code = renew_orders(guard, renew, arg, &lease);
+    if (code != ERR_OK)
+        return tell_lost_place(guard, place, code);
+    /* A lease ends an eighth of the timeout before the session can. */
+    orders->kill_after_ms = runner->kill_after_ms = (uint32_t)number_min(runner->kill_after_ms, lease.timeout_ms / 10);
+    orders->state = JOB_RUNS;
+    if (kill(guard->pid, SIGCHLD) != 0)
+        return fail("%s is not started, because the process that guards it was killed", guard->command[0]);
+    runner->child = guard->pid;
+    while (code == ERR_OK &&
+           runner_wait(runner, clock_boot_ms() + number_min(RENEW_MS, lease.timeout_ms / 16)) != RUNNER_CHILD)
+        code = renew_orders(guard, renew, arg, &lease);
+    if (runner->child != 0)
+        kill(guard->pid, SIGCHLD);
+    const int status = runner_finish(runner);
+    if (orders->state == JOB_RUNS || (guard->leaves_orphans && runner->told_to_end))
+        runner_stop(runner); /* The orphans of the guard are our children now. */
+    return orders->state == JOB_LAPSED ? tell_lost_place(guard, place, code) : status;
+}
+
+int guard_end(struct guard *guard, int code)
+{
+    if (guard->pid > 0 && guard->orders->state == JOB_WAITS && waitpid(guard->pid, NULL, WNOHANG) == 0) {
+        kill(guard->pid, SIGKILL);
+        waitpid(guard->pid, NULL, 0);
+    }
+    return runner_end(&guard->runner, code);
+}

@@ -1,0 +1,20 @@
+#!/bin/bash
+# Every way to take a lock keeps THE CONTRACT OF A LOCK in pactfs-semantics(7), under each kind of trouble. The table is
+# in contract.py. COLUMNS_LIKE=REGEX runs only some of its columns.
+# A process namespace ends all that the jobs leave behind.
+[[ ${CONTRACT_INSIDE:-} ]] || CONTRACT_INSIDE=1 exec unshare --mount --pid --fork --kill-child --mount-proc "$0"
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+start_pactd
+start_mount "$WORK/b" -o session_timeout=300s
+begin_log "$WORK/a.log"
+is_kept() { echo "$1" && [[ $1 != broken* ]]; }
+while IFS=$'\t' read -r cell outcome; do
+    check "$cell: ${outcome%%:*}" is_kept "$outcome"
+done < <(PATH=$PACT_BIN:$PATH PACTFS_SERVERS=$SERVERS python3 -B "$(dirname "$0")/contract.py" "$WORK" </dev/null ||
+    printf 'the table\tbroken: status %d\n' $?)
+kill "$(mount_pid "$WORK/b")" # The last jobs may still have files open.
+ended "$(mount_pid "$WORK/b")" "the mount"
+stop_pactd
+finish
