@@ -170,12 +170,12 @@ enum edit_kind {
     EDIT_GROW = 5, /* Adds zeros if the data is shorter than `offset`. State version 15. */
     /*
      * Only as the first edit: removes the first `offset` bytes, so that only later appends remain. The edit's data is
-     * what data_head_mark gives for those bytes. The write fails with BASE_CHANGED if the file has been rewritten
-     * since, or begins with other bytes. State version 15.
+     * what data_head_mark gives for a version of the file. The write fails with BASE_CHANGED if a later write has
+     * changed or removed existing bytes. State version 15.
      */
     EDIT_REMOVE_HEAD = 6,
 };
-enum { HEAD_MARK_BYTES = 12 };
+enum { HEAD_MARK_BYTES = 8 };
 
 /* One step of a write; they are carried out in order on the current data. A hole reads as zeros. */
 struct edit {

@@ -18,7 +18,9 @@ static void put_more(struct writer *out, const struct more_attr *more)
     put_u64(out, more->ttl_ms);
     put_i64(out, more->ttl_from_ns);
     put_i64(out, more->atime_ns);
-    put_u8(out, more->atime_set);
+    put_u8(out, (uint8_t)(more->atime_set | (more->overwritten == 0 ? 0 : RECORD_OVERWRITTEN)));
+    if (more->overwritten != 0)
+        put_u32(out, more->overwritten);
     put_blob(out, more->xattrs);
     if (more->name_id != 0)
         put_u64(out, more->name_id);
@@ -57,23 +59,29 @@ static void put_attr(struct writer *out, const struct node_attr *attr)
     put_u16(out, attr->mode);
     put_u32(out, (uint32_t)data_size(attr->data));
     put_u64(out, data_hash(attr->data));
-    if (attr->rewrites != 0)
-        put_u32(out, attr->rewrites);
 }
 
-static unsigned more_of(const struct node *node)
+static unsigned more_of(const struct more_attr *more)
 {
-    if (node->more == NULL || node_is_link(node) || more_is_plain(&node->more->attr))
+    if (more_is_plain(more))
         return RECORD_PLAIN;
-    const struct more_attr *more = &node->more->attr;
     return (more->name_id == 0 ? RECORD_MORE : RECORD_MORE_NAME) | (more->acl == NULL ? 0u : RECORD_ACL);
 }
 
 size_t record_node(const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES])
 {
+    return record_node_for(STATE_VERSION, node, to);
+}
+
+size_t record_node_for(uint32_t version, const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES])
+{
     struct writer out = {to};
     struct bytes name = node_name(node);
-    const unsigned more = more_of(node), rewrites = node->attr.rewrites == 0 ? 0 : RECORD_REWRITES;
+    struct more_attr known = node->more == NULL || node_is_link(node) ? (struct more_attr){0} : node->more->attr;
+    if (version < STATE_VERSION_SPARING_EDITS)
+        known.overwritten = 0;
+    const unsigned more = more_of(&known);
+    const unsigned rewrites = node->attr.rewrites == 0 || version < STATE_VERSION_REWRITES ? 0 : RECORD_REWRITES;
     put_u64(&out, node->id);
     put_u64(&out, node->parent == NULL ? 0 : node->parent->id);
     put_u8(&out, node->attr.kind);
@@ -85,8 +93,10 @@ size_t record_node(const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES])
         return (size_t)(out.at - to);
     }
     put_attr(&out, &node->attr);
+    if (rewrites != 0)
+        put_u32(&out, node->attr.rewrites);
     if (more != RECORD_PLAIN)
-        put_more(&out, &node->more->attr);
+        put_more(&out, &known);
     if (node_is_directory(node))
         put_directory(&out, &node_directory(node)->attr);
     return (size_t)(out.at - to);

@@ -12,6 +12,8 @@ enum record_more { RECORD_PLAIN = 0, RECORD_MORE = 1, RECORD_MORE_NAME = 2, RECO
 enum { RECORD_FLAGS_SHIFT = 4 };
 /* In the same byte, from state version 14 on: the znode's count of rewrites is not 0, and follows its attributes. */
 enum { RECORD_REWRITES = 8 };
+/* Beside more_attr.atime_set, from state version 15 on: more_attr.overwritten is not 0, and follows. */
+enum { RECORD_OVERWRITTEN = 2 };
 /* In a session's record, beside the length of its host: it is a client's, so its ids follow. */
 enum { RECORD_CLIENT = 0x80 };
 /* In a session's record, beside its timeout: it has another principal than PRINCIPAL_MOUNT, which follows. */
@@ -24,6 +26,8 @@ enum { RECORD_CLIENT = 0x80 };
  * snapshot the bytes of the xattrs, the ACL list and the data follow it. A session's head is followed by its ids and
  * results. */
 size_t record_node(const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES]);
+/* Leaves out the fields that a reader of an older state version would refuse. */
+size_t record_node_for(uint32_t version, const struct node *node, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_session(const struct session *session, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_result(uint64_t number, const struct kept_result *result, uint8_t to[RECORD_RESULT_MAX_BYTES]);
 size_t record_globals(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]);

@@ -104,13 +104,13 @@ enum change_kind {
     CHANGE_CLOSE_WRITE = 10, /* a writer has closed the file after its last commit; the znode is as it was */
 };
 
-/* One visible consequence of an entry. The changes of an entry are in order; names are NUL-terminated copies owned
- * by the list. */
 /* The bytes of a file from `from` up to, but not including, `to`. Both are 0 if there are none. */
 struct byte_span {
     uint32_t from, to;
 };
 
+/* One visible consequence of an entry. The changes of an entry are in order; names are NUL-terminated copies owned
+ * by the list. */
 struct change {
     enum change_kind kind;
     enum node_kind node_kind;

@@ -77,10 +77,10 @@ struct view_bytes {
     size_t copy_max;             /* If this is not 0, data of more bytes is not copied, but added to `inserts`. */
     struct view_insert *inserts; /* a utlist */
     uint64_t inserted;           /* bytes of all that were ever added */
-    bool omits_rewrites;         /* The reader does not know STATE_VERSION_REWRITES, and would refuse the count. */
+    uint32_t reader_version;     /* The latest state version that the reader knows, or 0 if it knows all. */
 };
 void view_drop_insert(struct view_bytes *bytes); /* Removes the first insert. */
-void view_bytes_free(struct view_bytes *bytes);  /* `inserted` and `omits_rewrites` keep their values. */
+void view_bytes_free(struct view_bytes *bytes);  /* `inserted` and `reader_version` keep their values. */
 void view_append(struct view_bytes *to, struct bytes records);
 
 /* --- the replica's side --- */

@@ -22,7 +22,7 @@ void view_bytes_free(struct view_bytes *bytes)
     while (bytes->inserts != NULL)
         view_drop_insert(bytes);
     free(bytes->at);
-    *bytes = (struct view_bytes){.inserted = bytes->inserted, .omits_rewrites = bytes->omits_rewrites};
+    *bytes = (struct view_bytes){.inserted = bytes->inserted, .reader_version = bytes->reader_version};
 }
 
 /* Makes room for `len` more bytes, and returns where they begin. */
@@ -156,15 +156,6 @@ bool view_patch_pays(const struct node *file, const struct data *before)
     return patch_bytes(before, file->attr.data) < data_size(file->attr.data);
 }
 
-static size_t record_known_node(const struct node *node, bool omits_rewrites, uint8_t *to)
-{
-    if (!omits_rewrites)
-        return record_node(node, to);
-    struct node shown = *node;
-    shown.attr.rewrites = 0;
-    return record_node(&shown, to);
-}
-
 static bool has_patch(enum view_content content)
 {
     return content == VIEW_PATCHED || content == VIEW_ASSEMBLED;
@@ -188,7 +179,7 @@ static void write_node_record(struct view_bytes *to, const struct node *node, en
     put_u32(&out, names);
     if (has_patch(content))
         put_patch(&out, before, data);
-    out.at += record_known_node(node, to->omits_rewrites, out.at);
+    out.at += record_node_for(to->reader_version ? to->reader_version : STATE_VERSION, node, out.at);
     put_bytes(&out, xattrs.at, xattrs.len);
     put_bytes(&out, acl.at, acl.len);
     if (defers) {

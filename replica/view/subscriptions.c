@@ -305,7 +305,7 @@ static void write_arrival(struct subscriptions *subscriptions, const struct stat
     const struct node *node = state_entry(state, touched->id), *parent = node_parent(state, node);
     struct subscriber *subscriber = recipient->subscriber;
     const bool is_hard_link = node_is_hard_link(node), arrives = touched->placed || !touched->was;
-    const enum visibility visibility = visibility_of(state, recipient, touched);
+    enum visibility visibility = visibility_of(state, recipient, touched);
     if ((!recipient->after && (!recipient->before || is_hard_link)) || visibility == INVISIBLE)
         return;
     bool covered = arrives && node_has_names(node) && subscriber_covers(subscriptions, state, subscriber, node);
@@ -313,6 +313,8 @@ static void write_arrival(struct subscriptions *subscriptions, const struct stat
         subscription_add(subscriptions, subscriber, touched->id, SUBSCRIBE_NODE);
     else if (node_next_name(node) && !is_hard_link)
         subscriber_keep_named(subscriptions, subscriber, state, node);
+    if (visibility == VISIBLE_ON_SHELF) /* With its new subscription, the right to search the directory is enough. */
+        visibility = visibility_of(state, recipient, touched);
     if (visibility == VISIBLE_IN_PLACE && (arrives || subscriber->limited) &&
         subscription_find(subscriber, touched->id))
         subscriber_make_known(subscriptions, subscriber, state, parent);

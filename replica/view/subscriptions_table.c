@@ -102,7 +102,7 @@ struct subscriber *subscriber_new(struct subscriptions *subscriptions, const str
     subscriber->home = subscriptions;
     subscriber->session = session;
     subscriber->version = version;
-    subscriber->owed.omits_rewrites = version < STATE_VERSION_REWRITES;
+    subscriber->owed.reader_version = version ? version : 1;
     subscriber->sent_room = TREE_ROOM_ANY;
     subscriber->wake = wake;
     subscriber->arg = arg;
@@ -286,9 +286,9 @@ void subscriber_write_shared(struct subscriptions *subscriptions, struct subscri
         return;
     }
     if (subscriptions->record_of != touched || subscriptions->record_content != content ||
-        subscriptions->record.omits_rewrites != step->omits_rewrites) {
+        subscriptions->record.reader_version != step->reader_version) {
         subscriptions->record.len = 0;
-        subscriptions->record.omits_rewrites = step->omits_rewrites;
+        subscriptions->record.reader_version = step->reader_version;
         view_write_node(&subscriptions->record, node, content, touched->before);
         subscriptions->record_of = touched;
         subscriptions->record_content = content;

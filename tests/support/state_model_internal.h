@@ -20,6 +20,7 @@ struct model_node {
     int64_t atime_ns; /* if atime_set */
     bool atime_set;
     uint64_t arrival;
+    uint32_t overwritten; /* As in struct more_attr. */
 };
 
 struct model_session {

@@ -221,17 +221,22 @@ static void count_rewrite(const struct model *model, struct model_node *node, co
     for (size_t i = 0; i < op->count; i++)
         is_emptied |= op->edits[i].kind == EDIT_TRUNCATE ? op->edits[i].offset == 0 : op->edits[i].kind == EDIT_DROP;
     node->s.rewrites += is_emptied && model->version >= (node->data.len > 0 ? 14 : 15);
+    for (size_t i = 0; i < op->count && model->version >= 15; i++)
+        if (op->edits[i].kind != EDIT_APPEND && op->edits[i].kind != EDIT_GROW && op->edits[i].offset < node->data.len)
+            node->overwritten = node->s.version + 1;
+    if (is_emptied)
+        node->overwritten = 0;
 }
 
-static bool has_head(struct model *model, struct model_node *node, const struct edit *removal)
+static bool has_head(const struct model_node *node, const struct edit *removal)
 {
     uint8_t mark[HEAD_MARK_BYTES];
-    if (removal->offset > node->data.len || model_may(model, node, 1) != ERR_OK)
-        return false;
-    struct data *head = data_append(NULL, (struct bytes){node->data.at, (size_t)removal->offset});
-    const bool is_marked = data_head_mark(head, removal->offset, node->s.rewrites, mark);
-    data_unref(head);
-    return is_marked && memcmp(mark, removal->data.at, sizeof mark) == 0;
+    for (uint32_t version = node->overwritten; version <= node->s.version; version++) {
+        data_head_mark(version, node->s.rewrites, mark);
+        if (memcmp(mark, removal->data.at, sizeof mark) == 0)
+            return removal->offset <= node->data.len;
+    }
+    return false;
 }
 
 int model_write(struct model *model, const struct op_write *op, struct result *result)
@@ -244,7 +249,7 @@ int model_write(struct model *model, const struct op_write *op, struct result *r
         return ERR_BAD_VERSION;
     if (node->s.kind == KIND_SYMLINK)
         return ERR_INVALID;
-    if (op->count > 0 && op->edits->kind == EDIT_REMOVE_HEAD && !has_head(model, node, op->edits))
+    if (op->count > 0 && op->edits->kind == EDIT_REMOVE_HEAD && !has_head(node, op->edits))
         return ERR_BASE_CHANGED;
     struct bytes data = edited(model, node->data, op, &code);
     if (code != ERR_OK)

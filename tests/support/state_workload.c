@@ -156,15 +156,15 @@ static int64_t some_time(struct workload *workload, const struct state *state)
     return workload->stamp_ns + offsets_ns[workload_random(workload, sizeof offsets_ns / sizeof *offsets_ns)];
 }
 
-/* A mark of another count of rewrites must be refused. */
+/* A mark of another count of rewrites, or from before a write in place, must be refused. */
 static void make_head_removal(struct workload *workload, const struct node *node, struct work *work, struct edit *edit)
 {
     uint8_t mark[HEAD_MARK_BYTES];
     struct node_stat stat;
     node_stat(node, &stat);
     const uint64_t size = workload_random(workload, data_size(node_data(node)) + 1);
-    if (data_head_mark(node_data(node), size, stat.rewrites + chance(workload, 20), mark))
-        *edit = (struct edit){EDIT_REMOVE_HEAD, size, keep(work, (const char *)mark, sizeof mark)};
+    data_head_mark(stat.version - (uint32_t)(size % 3), stat.rewrites + chance(workload, 20), mark);
+    *edit = (struct edit){EDIT_REMOVE_HEAD, size, keep(work, (const char *)mark, sizeof mark)};
 }
 
 static void vary_first_edit(struct workload *workload, const struct state *state, struct work *work,

@@ -244,6 +244,21 @@ static void names_that_are_no_text_are_shown_with_percents(void **state)
     world_free(&world);
 }
 
+static void a_path_that_keeps_its_file_is_not_told(void **state)
+{
+    (void)state;
+    struct world world = world_new();
+    struct watcher one = {.owner = "1"};
+    must(&world, make("/a", KIND_DIRECTORY));
+    must(&world, make("/b", KIND_DIRECTORY));
+    must(&world, make("/a/x", KIND_FILE));
+    must(&world, (struct request){.kind = OP_LINK, .link = {.of = at("/a/x"), .at = at("/b/x")}});
+    watch(&world, &one, "/a/x", WATCH_DATA);
+    must(&world, rename_to("/a", "/b", RENAME_SWAP));
+    assert_string_equal(heard(&world), "");
+    world_free(&world);
+}
+
 /* --- random operations --- */
 
 enum { NAMES = 3, PATHS = NAMES + NAMES * NAMES + NAMES * NAMES * NAMES, PATH_BYTES = 8 };
@@ -496,6 +511,7 @@ int main(void)
         cmocka_unit_test(a_change_of_kind_is_not_told),
         cmocka_unit_test(a_file_is_watched_by_each_of_its_names),
         cmocka_unit_test(names_that_are_no_text_are_shown_with_percents),
+        cmocka_unit_test(a_path_that_keeps_its_file_is_not_told),
         cmocka_unit_test(each_path_that_is_different_is_told),
         cmocka_unit_test(a_multi_tells_what_its_operations_would),
     };

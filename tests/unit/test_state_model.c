@@ -13,7 +13,7 @@
 #include "tests/support/state_model.h"
 #include "tests/support/state_workload.h"
 
-enum { SEEDS = TIMES(10), ENTRIES = 2500, COMPARE_EVERY = 100, CODES = 40, OPS = OP_ADD_ID + 1 };
+enum { SEEDS = TIMES(10), ENTRIES = 2500, COMPARE_EVERY = 100, CODES = UINT8_MAX + 1, OPS = OP_ADD_ID + 1 };
 
 static uint64_t seen[OPS][CODES]; /* how often an operation ended in a code */
 

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/tree_limit.h"
 #include "replica/zk/convert/convert.h"
 #include "tests/support/grant_world.h"
 
@@ -136,22 +137,25 @@ static void test_growth_changes_no_byte(void **state)
     story_free(story);
 }
 
+/* The write in place repeats the old byte. The history has no content, so the result must not depend on that byte. */
 static void test_a_head_is_removed_only_after_appends(void **state)
 {
     struct story *story = *state;
     uint8_t mark[HEAD_MARK_BYTES];
     struct edit removal = {EDIT_REMOVE_HEAD, 4, {mark, sizeof mark}};
-    const struct edit rewrite[] = {{.kind = EDIT_TRUNCATE}, append}, patch = {EDIT_PUT, 0, {"M", 1}};
+    const struct edit rewrite[] = {{.kind = EDIT_TRUNCATE}, append}, patch = {EDIT_PUT, 0, {"m", 1}};
     assert_int_equal(story_write(story, "d/f", "more"), ERR_OK);
-    assert_true(data_head_mark(content_of(story), 4, story_stat(story, "d/f").rewrites, mark));
+    data_head_mark(story_stat(story, "d/f").version, story_stat(story, "d/f").rewrites, mark);
     for (size_t i = 0; i < 2; i++) {
         must_apply(story, write_of("d/f", &rewrite[i], 0, 0));
         assert_int_equal(story_apply(story, write_of("d/f", &removal, 0, 0)), ERR_BASE_CHANGED);
     }
-    assert_true(data_head_mark(content_of(story), 4, story_stat(story, "d/f").rewrites, mark));
+    data_head_mark(story_stat(story, "d/f").version, story_stat(story, "d/f").rewrites, mark);
+    const uint64_t tree_bytes = state_tree_bytes(story->state);
     const uint32_t rewrites = rewrites_after(story, patch);
+    assert_int_equal(state_tree_bytes(story->state), tree_bytes);
     assert_int_equal(story_apply(story, write_of("d/f", &removal, 0, 0)), ERR_BASE_CHANGED);
-    assert_true(data_head_mark(content_of(story), 4, rewrites, mark));
+    data_head_mark(story_stat(story, "d/f").version, rewrites, mark);
     must_apply(story, write_of("d/f", &append, 0, 0));
     assert_int_equal(rewrites_after(story, removal), rewrites + 1);
     expect_content(story, "more", 4);

@@ -289,29 +289,56 @@ static void must_apply(struct run *run, struct request request)
     assert_int_equal(apply_as_admin(run, &request), ERR_OK);
 }
 
+static uint64_t make_with(struct run *run, const char *path, enum node_kind kind, uint32_t mode)
+{
+    must_apply(run, (struct request){.kind = OP_CREATE, .create = {.at = story_at(path), .kind = kind, .mode = mode}});
+    return run->state->next_id - 1;
+}
+
 static uint64_t make(struct run *run, const char *path, enum node_kind kind)
 {
-    must_apply(run, (struct request){.kind = OP_CREATE, .create = {.at = story_at(path), .kind = kind, .mode = 0755}});
-    return run->state->next_id - 1;
+    return make_with(run, path, kind, 0755);
+}
+
+static struct run new_run(void)
+{
+    struct run run = {.workload.zxid = 1, .state = state_new(), .subscriptions = subscriptions_new(), .begun = 1};
+    apply(&run, &(struct entry){.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}});
+    return run;
+}
+
+static void grant_team(struct run *run, uint64_t directory, bool as_user)
+{
+    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
+    struct principal_info info;
+    const uint32_t id = as_user ? 1000 : 0;
+    const struct op_grant grant = {
+        .name = {"team", 4}, .at.id = directory, .key = {key, sizeof key}, .fixed = as_user, .uid = id, .gid = id};
+    must_apply(run, (struct request){.kind = OP_GRANT, .grant = grant});
+    assert_true(state_next_principal(run->state, &(size_t){0}, &info));
+    run->principal = info.id;
+    note_reach(run);
+}
+
+static void free_run(struct run *run)
+{
+    end(run);
+    changes_free(&run->changes);
+    subscriptions_free(run->subscriptions);
+    state_free(run->state);
 }
 
 /* The view has the file on the shelf, and is not told that the file's directory moves into the grant. The content then
  * brings that directory into the view, so the view must hear of its removal. */
 static void test_content_brings_a_subscription_to_its_directory(void **unused)
 {
-    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
-    struct run run = {.workload.zxid = 1, .state = state_new(), .subscriptions = subscriptions_new(), .begun = 1};
-    struct principal_info info;
+    struct run run = new_run();
     (void)unused;
-    apply(&run, &(struct entry){.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}});
     const uint64_t granted = make(&run, "granted", KIND_DIRECTORY);
     make(&run, "outside", KIND_DIRECTORY);
     const uint64_t file = make(&run, "outside/file", KIND_FILE);
     must_apply(&run, (struct request){.kind = OP_LINK, .link = {story_at("outside/file"), story_at("granted/link")}});
-    must_apply(&run, (struct request){.kind = OP_GRANT,
-                                      .grant = {.name = {"team", 4}, .at.id = granted, .key = {key, sizeof key}}});
-    assert_true(state_next_principal(run.state, &(size_t){0}, &info));
-    run.principal = info.id;
+    grant_team(&run, granted, false);
     begin(&run);
     ask(&run, SUBSCRIBE_NAMES, granted);
     deliver(&run);
@@ -324,26 +351,37 @@ static void test_content_brings_a_subscription_to_its_directory(void **unused)
         must_apply(&run, (struct request){.kind = OP_DELETE,
                                           .delete = {.at = story_at(*path++), .version = NO_VERSION_CHECK}});
     deliver(&run);
-    end(&run);
-    changes_free(&run.changes);
-    subscriptions_free(run.subscriptions);
-    state_free(run.state);
+    free_run(&run);
+}
+
+/* The key may search the new directory, but may neither list that directory nor read the file. */
+static void test_a_linked_file_moves_into_an_unlisted_directory(void **unused)
+{
+    struct run run = new_run();
+    (void)unused;
+    const uint64_t file = make_with(&run, "file", KIND_FILE, 0600);
+    grant_team(&run, ROOT_ID, true);
+    begin(&run);
+    deliver(&run);
+    make(&run, "other", KIND_DIRECTORY);
+    make_with(&run, "other/unlisted", KIND_DIRECTORY, 0711);
+    must_apply(&run, (struct request){.kind = OP_LINK, .link = {story_at("file"), story_at("other/link")}});
+    must_apply(&run, (struct request){.kind = OP_RENAME,
+                                      .rename = {.from = story_at("file"), .to = story_at("other/unlisted/file")}});
+    deliver(&run);
+    assert_non_null(state_node(run.view, file));
+    free_run(&run);
 }
 
 /* One transaction creates a directory, renames it, and moves the granted directory into it. The key may learn the last
  * name, because it is on the way to the grant. The first name has never been on that way. */
 static void test_a_name_that_passes_within_a_transaction_stays_secret(void **unused)
 {
-    static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
-    struct run run = {.workload.zxid = 1, .state = state_new(), .subscriptions = subscriptions_new(), .begun = 1};
+    struct run run = new_run();
     struct changes entry = {0}, shown = {0};
-    struct principal_info info;
     (void)unused;
-    apply(&run, &(struct entry){.zxid = 1, .request = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION}});
     const uint64_t granted = make(&run, "granted", KIND_DIRECTORY);
-    must_apply(&run, (struct request){.kind = OP_GRANT,
-                                      .grant = {.name = {"team", 4}, .at.id = granted, .key = {key, sizeof key}}});
-    assert_true(state_next_principal(run.state, &(size_t){0}, &info));
+    grant_team(&run, granted, false);
     const struct request steps[] = {
         {.kind = OP_CREATE, .create = {.at = story_at("secret"), .kind = KIND_DIRECTORY, .mode = 0755}},
         {.kind = OP_RENAME, .rename = {.from = story_at("secret"), .to = story_at("way")}},
@@ -354,7 +392,7 @@ static void test_a_name_that_passes_within_a_transaction_stays_secret(void **unu
                 &result, &entry);
     assert_int_equal(result.code, ERR_OK);
 
-    const struct subscriber subscriber = {.limited = true, .principal = info.id};
+    const struct subscriber subscriber = {.limited = true, .principal = run.principal};
     const struct moments moments = {find_present_directory, run.state, run.state};
     for (size_t i = 0; i < entry.count; i++)
         subscriber_show_change(&subscriber, run.state, &moments, &entry, i, &shown);
@@ -375,6 +413,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_nothing_is_told_that_may_not_be_read),
                                        cmocka_unit_test(test_content_brings_a_subscription_to_its_directory),
+                                       cmocka_unit_test(test_a_linked_file_moves_into_an_unlisted_directory),
                                        cmocka_unit_test(test_a_name_that_passes_within_a_transaction_stays_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/node/node.h"
 #include "replica/state/tree_limit.h"
 #include "replica/view/subscriptions.h"
 #include "tests/support/state_story.h"
@@ -157,10 +158,33 @@ static void only_a_view_that_knows_rewrites_gets_them(void **state)
     story_free(story);
 }
 
+static void only_a_view_of_version_15_hears_of_a_write_in_place(void **state)
+{
+    (void)state;
+    struct story *story = story_new();
+    struct subscriptions *subscriptions = subscriptions_new();
+    story_version(story, STATE_VERSION_SPARING_EDITS);
+    story_make(story, "f", KIND_FILE);
+    story_write(story, "f", "first");
+    const struct op_write put = {story_at("f"), NO_VERSION_CHECK, &(struct edit){EDIT_PUT, 0, {"F", 1}}, .count = 1};
+    apply_held(story, subscriptions, (struct request){.kind = OP_WRITE, .write = put});
+    for (uint32_t older = 0; older < 2; older++) {
+        struct viewer viewer = open_viewer(subscriptions, story, STATE_VERSION_SPARING_EDITS - older);
+        subscriber_ask(viewer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 0);
+        assert_false(subscriber_work(subscriptions, viewer.subscriber, story->state));
+        catch_up(subscriptions, &viewer);
+        assert_int_equal(state_node(viewer.view, story_stat(story, "f").id)->more == NULL, older);
+        close_viewer(subscriptions, &viewer);
+    }
+    subscriptions_free(subscriptions);
+    story_free(story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_release_gets_what_it_knows),
                                        cmocka_unit_test(only_a_view_that_knows_rewrites_gets_them),
+                                       cmocka_unit_test(only_a_view_of_version_15_hears_of_a_write_in_place),
                                        cmocka_unit_test(an_idle_mount_is_told_only_when_room_is_short)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

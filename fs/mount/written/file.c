@@ -38,6 +38,7 @@ struct committed committed_of(const struct state *state, uint64_t id, struct com
     return (struct committed){.state = stat.unborn_of ? FILE_UNBORN : FILE_NAMED,
                               .data = node_data(node),
                               .mtime_ns = stat.mtime_ns,
+                              .version = stat.version,
                               .rewrites = stat.rewrites,
                               .counted = state_version(state) >= STATE_VERSION_REWRITES,
                               .mzxid = stat.mzxid,

@@ -158,7 +158,8 @@ void truncation_guard(const struct pending_version *version, struct written_comm
         return;
     commit->is_bare = true;
     commit->base_zxid = base->mzxid;
-    if (version->truncation.state != TRUNCATION_PATCHED && (version->misses || version->stage.bytes) &&
-        !data_is_absent(removed) && data_head_mark(removed, data_size(removed), base->rewrites, commit->head_mark))
+    if (version->truncation.state != TRUNCATION_PATCHED && (version->misses || version->stage.bytes)) {
+        data_head_mark(base->version, base->rewrites, commit->head_mark);
         commit->head_size = data_size(removed);
+    }
 }

@@ -39,6 +39,7 @@ struct committed {
     enum file_state state;
     struct data *data;
     int64_t mtime_ns;
+    uint32_t version;     /* node_stat.version */
     uint32_t rewrites;    /* node_stat.rewrites */
     bool counted;         /* False if the replicas are too old to count rewrites. */
     uint64_t mzxid;       /* node_stat.mzxid */

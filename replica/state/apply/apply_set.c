@@ -1,5 +1,6 @@
 /* apply_set.c - what changes one znode in its place: data, attributes, xattrs, policy, quota; and OP_CHECK. */
 #include "proto/base/number.h"
+#include "replica/state/base/wire.h"
 #include "replica/state/internal.h"
 
 /* `perm`: what a client needs for it. */
@@ -55,6 +56,18 @@ static bool discards_data(const struct op_write *op)
     return op->base.id != 0;
 }
 
+static void note_overwrite(struct node *node, const struct op_write *op)
+{
+    bool overwrites = false;
+    for (const struct edit *edit = op->edits; edit < op->edits + op->count; edit++)
+        overwrites |=
+            (edit->kind == EDIT_PUT || edit->kind == EDIT_TRUNCATE) && edit->offset < data_size(node->attr.data);
+    if (overwrites && !discards_data(op))
+        node_need_more(node)->attr.overwritten = node->attr.version + 1;
+    else if (node->more != NULL && discards_data(op))
+        node->more->attr.overwritten = 0;
+}
+
 static struct byte_span span_of_puts(const struct op_write *op, size_t new_size)
 {
     struct byte_span span = {0};
@@ -79,6 +92,8 @@ static void set_data(struct apply *apply, struct node *node, struct data *data, 
     const uint32_t counts_from = data_size(node->attr.data) > 0 ? STATE_VERSION_REWRITES : STATE_VERSION_EMPTY_REWRITES;
     if (apply->state->version >= counts_from && discards_data(op))
         node->attr.rewrites = (node->attr.rewrites + 1u) & LIMIT_REWRITES;
+    if (apply->state->version >= STATE_VERSION_SPARING_EDITS)
+        note_overwrite(node, op);
     node_set_data(node, data);
     node->attr.flags =
         (dropped ? node->attr.flags | NODE_NO_DATA : node->attr.flags & (NODE_FLAGS - NODE_NO_DATA)) & NODE_FLAGS;
@@ -119,15 +134,18 @@ static int replace_data(struct apply *apply, struct node *node, struct data *dat
     return ERR_OK;
 }
 
+/* The result must not depend on the bytes of the file, because the history repeats entries without them (pager.h). */
 static bool has_base(const struct node *node, const struct op_write *op)
 {
-    uint8_t mark[HEAD_MARK_BYTES];
     if (op->base.id != 0 && (op->base.id != node->id || op->base.mzxid != node->attr.mzxid))
         return false;
     if (op->count == 0 || op->edits->kind != EDIT_REMOVE_HEAD)
         return true;
-    return data_head_mark(node->attr.data, op->edits->offset, node->attr.rewrites, mark) &&
-           memcmp(mark, op->edits->data.at, sizeof mark) == 0;
+    struct reader mark = {op->edits->data.at, op->edits->data.len, false};
+    const uint32_t later_writes = node->attr.version - get_u32(&mark), rewrites = get_u32(&mark);
+    const uint32_t overwritten = node->more == NULL ? 0 : node->more->attr.overwritten;
+    return op->edits->offset <= data_size(node->attr.data) && rewrites == node->attr.rewrites &&
+           node->attr.version - overwritten >= later_writes;
 }
 
 static int write_data(struct apply *apply, struct node *node, const struct op_write *op)
@@ -163,10 +181,6 @@ int apply_write(struct apply *apply, const struct op_write *op)
         return code;
     if (node->attr.kind == KIND_SYMLINK)
         return ERR_INVALID;
-    /* The result of this edit would tell whether a guess of the content is right. */
-    if (op->count > 0 && op->edits->kind == EDIT_REMOVE_HEAD &&
-        find_version(apply, op->at, op->version, ACL_READ, &node) != ERR_OK)
-        return ERR_BASE_CHANGED;
     const bool reports = apply->changes != NULL && node->attr.kind == KIND_FILE;
     if (reports && op->end == WRITE_REOPENS && !node_is_unborn(node))
         changes_add(apply->changes, CHANGE_CLOSE_WRITE, node);

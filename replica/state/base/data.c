@@ -474,16 +474,10 @@ int data_edit(const struct data *from, const struct edit *edits, size_t count, s
     return edit_within(LIMIT_FILE_BYTES, from, edits, count, to);
 }
 
-bool data_head_mark(const struct data *data, uint64_t size, uint32_t rewrites, uint8_t mark[HEAD_MARK_BYTES])
+void data_head_mark(uint32_t version, uint32_t rewrites, uint8_t mark[HEAD_MARK_BYTES])
 {
-    struct data *head;
-    if (size > data_size(data) ||
-        data_edit(data, &(struct edit){.kind = EDIT_TRUNCATE, .offset = size}, 1, &head) != ERR_OK)
-        return false;
-    le_put(mark, data_hash(head), sizeof(uint64_t));
-    le_put(mark + sizeof(uint64_t), rewrites, sizeof rewrites);
-    data_unref(head);
-    return true;
+    le_put(mark, version, sizeof version);
+    le_put(mark + sizeof version, rewrites, sizeof rewrites);
 }
 
 struct data *data_append(const struct data *from, struct bytes bytes)

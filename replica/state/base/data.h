@@ -33,9 +33,8 @@ size_t data_read(const struct data *data, uint64_t offset, void *to, size_t len)
  * ERR_OK, or ERR_TOO_BIG or ERR_INVALID with *to untouched. Blocks not edited are shared. */
 int data_edit(const struct data *from, const struct edit *edits, size_t count, struct data **to);
 
-/* Fills in the data of an EDIT_REMOVE_HEAD: the data_hash of the first `size` bytes, and the file's count of rewrites,
- * both little-endian. Returns false if the data is shorter. */
-bool data_head_mark(const struct data *data, uint64_t size, uint32_t rewrites, uint8_t mark[HEAD_MARK_BYTES]);
+/* Fills in the data of an EDIT_REMOVE_HEAD: the file's version and its count of rewrites, both little-endian. */
+void data_head_mark(uint32_t version, uint32_t rewrites, uint8_t mark[HEAD_MARK_BYTES]);
 
 /* Works like data_edit with one EDIT_APPEND, for a draft. The result has at most LIMIT_DRAFT_BYTES (asserted). */
 struct data *data_append(const struct data *from, struct bytes bytes);

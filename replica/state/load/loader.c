@@ -83,6 +83,8 @@ static bool acceptable(const struct state *state, const struct node *node)
     bool linked = node_is_link(node) || (node->more != NULL && node->more->attr.name_id != 0);
     if (state->version < STATE_VERSION_CLIENTS && (attr->flags != 0 || (node->more != NULL && node->more->attr.acl)))
         return false;
+    if (state->version < STATE_VERSION_SPARING_EDITS && node->more != NULL && node->more->attr.overwritten != 0)
+        return false;
     if (state->version < STATE_VERSION_REWRITES && attr->rewrites != 0)
         return false;
     if ((attr->flags & NODE_WITHHELD) != 0 || data_size(attr->data) > file_size_max(state->version))

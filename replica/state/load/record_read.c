@@ -56,7 +56,10 @@ static void get_more(struct reader *in, struct more_attr *more, struct tail *tai
     more->ttl_ms = get_u64(in);
     more->ttl_from_ns = get_i64(in);
     more->atime_ns = get_i64(in);
-    more->atime_set = get_bool(in);
+    const uint8_t bits = get_u8(in);
+    more->atime_set = bits & 1;
+    more->overwritten = bits & RECORD_OVERWRITTEN ? get_u32(in) : 0;
+    in->bad |= bits != (more->atime_set | (more->overwritten == 0 ? 0 : RECORD_OVERWRITTEN));
     tail->xattrs_len = get_u32(in);
     tail->xattrs_hash = get_u64(in);
     if (name)

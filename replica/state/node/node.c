@@ -77,7 +77,7 @@ struct more *node_need_more(struct node *node)
 bool more_is_plain(const struct more_attr *more)
 {
     return more->ephemeral_owner == 0 && more->unborn_of == 0 && more->ttl_ms == 0 && !more->atime_set &&
-           more->xattrs == NULL && more->acl == NULL && more->name_id == 0;
+           more->overwritten == 0 && more->xattrs == NULL && more->acl == NULL && more->name_id == 0;
 }
 
 void more_ref(const struct more_attr *more)

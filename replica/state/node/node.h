@@ -70,6 +70,8 @@ struct more_attr {
         uint64_t target;  /* of a hard link: the znode */
     };
     bool atime_set;
+    /* The znode's version after the last write that changed existing bytes, or 0 if none did since the last rewrite. */
+    uint32_t overwritten;
 };
 
 struct more {

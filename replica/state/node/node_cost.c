@@ -40,6 +40,13 @@ static uint64_t blob_cost(const struct blob *blob)
     return blob == NULL ? 0 : allocation_cost(HEAD_BYTES + blob->len + 1);
 }
 
+/* A write in place must succeed in a full tree, so its mark alone costs nothing. */
+static bool pays_for_leaf(struct more_attr more)
+{
+    more.overwritten = 0;
+    return !more_is_plain(&more);
+}
+
 /*
  * The cost must depend only on the node's snapshot record. An empty `struct leaf` may stay allocated, so the attributes
  * decide whether it counts, and not the pointer.
@@ -53,7 +60,7 @@ static uint64_t cost_with(const struct node *node, const struct more_attr *more,
         cost += allocation_cost(DIRECTORY_BYTES) + blob_cost(node_directory(node)->attr.policy);
     else if (node_is_link(node))
         cost += 2 * allocation_cost(LEAF_BYTES); /* The target needs a leaf too, to list its links. */
-    else if (more != NULL && !more_is_plain(more))
+    else if (more != NULL && pays_for_leaf(*more))
         cost += allocation_cost(LEAF_BYTES);
     return more == NULL ? cost : cost + blob_cost(more->xattrs) + blob_cost(more->acl);
 }

@@ -188,7 +188,7 @@ static struct view view_shown_child(const struct firing *firing, struct view vie
 
 static void tell_place(struct firing *firing, struct path *path, struct view before, struct view after)
 {
-    if (before.id == 0 && after.id == 0)
+    if (before.id == after.id) /* Two hard links of one file look the same. */
         return;
     if (after.id == 0) {
         tell(firing, path, ZK_EVENT_DELETED, before.id);

@@ -130,6 +130,7 @@ for first in "${tokens[@]}"; do
     for second in "${tokens[@]:1}"; do
         [[ $second == "$first" ]] || check "${second}f is refused after ${first}f" grep -q 'File exists' <(write_as "$a" "${second}f" 2>&1)
     done
+    # shellcheck disable=SC2016  # The inner shell expands the variables.
     check "so is another owner" not bash -c 'echo x >"$0/{owner=$$}f"' "$a/again"
     settle
     check "and another mount's ephemeral" not write_as "$b" '{ephemeral}f'

@@ -212,6 +212,10 @@ check "but not others" eventually eval 'says bystander OK && ! grep -q SIGTERM "
 end_knockers
 
 echo "# unmounted"
+eventually umount "$a" || fail "cannot unmount"
+eventually has_exited "$daemon"
+start_mount "$a" # With lost=SIGTERM, no holder would live to see the next mount.
+daemon=$(mount_pid "$a")
 start_holders
 kill -9 "$(<"$WORK/knocks/heir.pid")" "${KNOCKERS[standby]}" # they have a file open
 signal_knockers -STOP # who knocks keeps it busy
