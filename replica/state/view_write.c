@@ -123,8 +123,8 @@ void view_write_principal(struct view_bytes *to, const struct principal_info *in
 
 enum { PATCH_HEAD_BYTES = 12 }; /* u64 offset, u32 length */
 
-/* Returns the size of a patch in bytes. Returns SIZE_MAX if either version of the data fits into one block, or if the
- * patch exceeds LIMIT_DATA_BYTES. */
+/* Returns the largest size of a patch in bytes. Returns SIZE_MAX if either version of the data fits into one block, or
+ * if the patch exceeds LIMIT_DATA_BYTES. */
 static size_t patch_bytes(const struct data *before, const struct data *now)
 {
     size_t len, sum = 0;
@@ -136,6 +136,22 @@ static size_t patch_bytes(const struct data *before, const struct data *now)
     return sum <= LIMIT_DATA_BYTES ? sum : SIZE_MAX;
 }
 
+/* Writes one changed block, without the bytes at its start and end that the reader already has. */
+static void put_difference(struct writer *out, const struct data *before, const struct data *now, uint64_t offset,
+                           size_t len)
+{
+    uint8_t old[LIMIT_BLOCK_BYTES], fresh[LIMIT_BLOCK_BYTES];
+    const size_t had = data_read(before, offset, old, len);
+    size_t from = 0, to = data_read(now, offset, fresh, len);
+    while (from < had && from < to && old[from] == fresh[from])
+        from++;
+    while (to > from && to <= had && old[to - 1] == fresh[to - 1])
+        to--;
+    put_u64(out, offset + from);
+    put_u32(out, (uint32_t)(to - from));
+    put_bytes(out, fresh + from, to - from);
+}
+
 static void put_patch(struct writer *out, const struct data *before, const struct data *now)
 {
     struct writer count_at = {out->at + sizeof(uint32_t)};
@@ -143,11 +159,8 @@ static void put_patch(struct writer *out, const struct data *before, const struc
     size_t len;
     put_u32(out, (uint32_t)data_size(now));
     out->at += sizeof count;
-    for (uint64_t offset = 0; data_next_difference(before, now, &offset, &len); offset += len, count++) {
-        put_u64(out, offset);
-        put_u32(out, (uint32_t)len);
-        out->at += data_read(now, offset, out->at, len);
-    }
+    for (uint64_t offset = 0; data_next_difference(before, now, &offset, &len); offset += len, count++)
+        put_difference(out, before, now, offset, len);
     put_u32(&count_at, count);
 }
 

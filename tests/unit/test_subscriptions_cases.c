@@ -154,6 +154,24 @@ static bool has_content(const struct rig *rig, uint64_t id)
     return !data_is_absent(node_data(file));
 }
 
+static void a_patch_has_only_the_changed_bytes(void **state)
+{
+    struct rig *rig = *state;
+    const char *path = "out/way/team/a/file";
+    const struct edit edits[] = {{EDIT_APPEND, 0, {"line", 4}}, {EDIT_PUT, LIMIT_BLOCK_BYTES / 2, {"word", 4}}};
+    write_start(rig, path, 3 * LIMIT_BLOCK_BYTES - 100);
+    subscribe(rig, SUBSCRIBE_NAMES, "out/way/team/a");
+    for (size_t i = 0; i < 2; i++) {
+        const uint64_t before = rig->installed, id = id_of(rig, path);
+        apply(rig,
+              (struct request){.kind = OP_WRITE, .write = {story_at(path), NO_VERSION_CHECK, &edits[i], .count = 1}});
+        deliver(rig);
+        assert_in_range(rig->installed - before, 1, 800);
+        assert_true(data_hash(node_data(state_node(rig->view, id))) ==
+                    data_hash(node_data(state_node(rig->story->state, id))));
+    }
+}
+
 /* --- content that is dropped --- */
 
 static uint64_t subscribe_and_drop_large_file(struct rig *rig)
@@ -383,6 +401,7 @@ static void a_listing_prefetches_the_way_down_before_the_leaves(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_patch_has_only_the_changed_bytes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_patch_on_its_way_brings_no_content, set_up, tear_down),
         cmocka_unit_test_setup_teardown(content_comes_back_if_the_file_is_kept_by_now, set_up, tear_down),
         cmocka_unit_test_setup_teardown(content_stays_dropped_after_a_keep_above_the_grant_has_ended, set_up,
