@@ -360,12 +360,14 @@ static void test_a_linked_file_moves_into_an_unlisted_directory(void **unused)
     struct run run = new_run();
     (void)unused;
     const uint64_t file = make_with(&run, "file", KIND_FILE, 0600);
+    make_with(&run, "links", KIND_DIRECTORY, 0711); /* No listing prefetches the hard link. */
+    make(&run, "links/in", KIND_DIRECTORY);
+    must_apply(&run, (struct request){.kind = OP_LINK, .link = {story_at("file"), story_at("links/in/link")}});
     grant_team(&run, ROOT_ID, true);
     begin(&run);
     deliver(&run);
     make(&run, "other", KIND_DIRECTORY);
     make_with(&run, "other/unlisted", KIND_DIRECTORY, 0711);
-    must_apply(&run, (struct request){.kind = OP_LINK, .link = {story_at("file"), story_at("other/link")}});
     must_apply(&run, (struct request){.kind = OP_RENAME,
                                       .rename = {.from = story_at("file"), .to = story_at("other/unlisted/file")}});
     deliver(&run);
