@@ -37,7 +37,10 @@ foreach(name test_history test_sim test_members test_tokens)
 endforeach()
 
 add_test(NAME sim.seeds COMMAND sim --seeds 1:40)
-set_tests_properties(sim.seeds PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
+# With this seed, a restarted follower reports its digest before its last entry is committed.
+add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
+set_tests_properties(sim.seeds sim.uncommitted_digest
+    PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 add_dependencies(fast sim)

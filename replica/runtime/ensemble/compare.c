@@ -45,6 +45,8 @@ void compare_send(struct replica *replica)
     struct message message;
     struct buffer encoded = {0};
     status_fill(replica, members, &message);
+    /* After a restart, the state and its digest can include entries that are not committed yet. */
+    message.status.zxid = state_zxid(replica->state);
     int code = encode_message(&message, &encoded);
     assert(code == ERR_OK);
     peers_send(replica, zab_leader(replica->ensemble.zab),
