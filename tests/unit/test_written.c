@@ -207,6 +207,20 @@ static void a_lapsed_truncation_keeps_other_rewriters_waiting(void **unused)
     assert_committed("own");
 }
 
+static void a_new_worker_keeps_them_waiting_too(void **unused)
+{
+    (void)unused;
+    const struct visit visit = {.kind = VISIT_EMPTIES, .may_wait = true, .family = world_actor_of(STRANGER).family};
+    const struct fd *fd = open_emptied(PARENT)->owner;
+    world_replace_remotely(the_file, "a long remote version");
+    world_replace_worker();
+    assert_true(written_must_wait(machine, the_file->written, &visit));
+    world_put(fd->descriptor, PARENT, 0, "own");
+    world_close_by(fd->descriptor, PARENT, false);
+    world_answer(ERR_OK);
+    assert_committed("own");
+}
+
 static void an_heir_continues_the_version_of_a_killed_writer(void **unused)
 {
     (void)unused;
@@ -472,6 +486,7 @@ int main(void)
         CASE(a_bare_truncation_spares_appends_that_race_with_its_commit),
         CASE(a_bare_truncation_removes_an_earlier_commit_that_arrives_late),
         CASE(a_lapsed_truncation_keeps_other_rewriters_waiting),
+        CASE(a_new_worker_keeps_them_waiting_too),
         CASE(an_heir_continues_the_version_of_a_killed_writer),
         CASE(an_overtaken_truncation_waits_for_a_write),
         CASE(a_write_through_another_descriptor_ends_an_overtaken_truncation),

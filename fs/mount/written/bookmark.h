@@ -35,6 +35,7 @@ struct bookmark {
     uint32_t size;               /* The bytes that it keeps. With 0, it has no version to stay with. */
     uint32_t read_from, read_to; /* The bytes of its last read. */
     uint64_t ended_ms;
+    uint64_t emptied_ms; /* The time of its O_TRUNC. */
     int32_t replaced_by; /* The child of the opener that has written a newer version, or 0. */
     enum progress progress;
     enum rewrite rewrite;

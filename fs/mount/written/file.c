@@ -196,6 +196,23 @@ static void restore_reader(struct written *written, struct descriptor *reader)
     kept_set(written, reader, committed->data, committed->mtime_ns);
 }
 
+/* A truncation that has lapsed loses nothing with its worker, but other rewriters must go on waiting for its writer. */
+static void restore_rewriter(struct written *written, struct descriptor *descriptor)
+{
+    const struct bookmark *bookmark = descriptor->bookmark;
+    const bool is_silent = bookmark->rewrite == REWRITE_SILENT || bookmark->rewrite == REWRITE_OVERTAKEN;
+    if (!is_silent || !descriptor->writes || descriptor->error || bookmark->user == USED_BY_NOBODY ||
+        bookmark->emptied_ms + REWRITE_WAIT_MS <= written->now_ms)
+        return;
+    struct pending_version *buffer = pending_buffer(descriptor->file);
+    if (!buffer)
+        buffer = pending_new(written, descriptor->file, (struct author){0});
+    if (buffer->emptied_ms < bookmark->emptied_ms)
+        buffer->emptied_ms = bookmark->emptied_ms;
+    pending_join(buffer, descriptor);
+    pending_mark(buffer);
+}
+
 /* A new file ends with the session in which it was created. */
 struct descriptor *written_restore(struct written *written, struct written_file *file, void *owner,
                                    struct bookmark *bookmark, const struct open_mode *mode, bool session_lives)
@@ -207,6 +224,8 @@ struct descriptor *written_restore(struct written *written, struct written_file 
         descriptor_break(written, descriptor, ERR_SESSION_EXPIRED);
     if (bookmark->creates && file->committed.state == FILE_UNBORN)
         begin_creation(written, descriptor, (struct author){0});
+    else if (file->committed.state == FILE_NAMED)
+        restore_rewriter(written, descriptor);
     return descriptor;
 }
 

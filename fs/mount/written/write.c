@@ -144,6 +144,7 @@ void written_empty(struct written *written, struct descriptor *descriptor, const
     pending_mark(buffer);
     tell_descriptors(written, buffer->file, &actor->family);
     descriptor->bookmark->rewrite = REWRITE_SILENT;
+    descriptor->bookmark->emptied_ms = written->now_ms;
 }
 
 /* Two runs of `slow-command >f` would otherwise leave the start of one output and the end of the other. */
