@@ -39,7 +39,9 @@ endforeach()
 add_test(NAME sim.seeds COMMAND sim --seeds 1:40)
 # With this seed, a restarted follower reports its digest before its last entry is committed.
 add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
-set_tests_properties(sim.seeds sim.uncommitted_digest
+# With this seed, a new worker fetches an open file of a large directory.
+add_test(NAME sim.open_file_cost COMMAND sim --seed 1798619823356)
+set_tests_properties(sim.seeds sim.uncommitted_digest sim.open_file_cost
     PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")

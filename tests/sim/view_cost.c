@@ -33,10 +33,21 @@ static uint64_t content_at(const struct state *state, const struct node *name, c
     return first == name ? stat.size : 0;
 }
 
+/* A new worker has no tree yet, and asks for the content of the files that are open. */
+static bool is_left_open(const struct view_check *view, uint64_t id)
+{
+    uint64_t ids[VIEW_ASKS];
+    size_t count = state_zxid(mount_tree(view->mount)) == 0 ? view_held(view->mount->view, SUBSCRIBE_CONTENT, ids) : 0;
+    while (count > 0 && ids[count - 1] != id)
+        count--;
+    return count > 0;
+}
+
 static bool has_content(const struct view_check *view, const struct node *name)
 {
     const struct node *seen = state_entry(mount_tree(view->mount), node_own_id(node_znode(name)));
-    return !view->mount->content_at_open || (seen && !data_is_absent(node_data(seen)));
+    return !view->mount->content_at_open || (seen && !data_is_absent(node_data(seen))) ||
+           is_left_open(view, node_own_id(node_znode(name)));
 }
 
 /* In a large directory, only small files come with their content. So do files that the view already has, or may get by
