@@ -63,7 +63,7 @@ with_nginx() {
 server = http.client.HTTPConnection("127.0.0.1", int(sys.argv[1]))
 while True:
     server.request("GET", "/config")
-    print(json.dumps(server.getresponse().read().decode()))' "$port"
+    print(json.dumps(server.getresponse().read().decode()))' "$port" || ! cat "$WORK/nginx.out"
 }
 row nginx "serves such a file" with_nginx
 

@@ -180,10 +180,15 @@ void cache_show_links(struct cache *cache, fuse_ino_t ino, struct stat *attr)
     cache_forget_attr(cache->mount, ino); /* The kernel does not keep a reply whose request preceded this. */
 }
 
+/* The mark stays until the kernel has been told, so that a second open cannot overtake the invalidation. */
 void cache_opened(struct cache *cache, uint64_t id)
 {
-    if (inodes_take_late(cache->mount->inodes, id))
+    cache_begin_read(cache);
+    if (inodes_is_late(cache->mount->inodes, id)) {
         cache_forget_attr(cache->mount, id);
+        inodes_set_late(cache->mount->inodes, id, false);
+    }
+    cache_end_read(cache);
 }
 
 void cache_written(struct cache *cache, uint64_t id)
@@ -197,9 +202,15 @@ static void forget_changed(const struct cache *cache, uint64_t id)
     struct mount *mount = cache->mount;
     if (!id || !inodes_take_attr(mount->inodes, id) || cache_forget_attr(mount, id))
         return;
-    inodes_set_late(mount->inodes, id);
+    inodes_set_late(mount->inodes, id, true);
     if (cache->names)
         cache_names_expire(cache->names, id);
+}
+
+void cache_forget_size(const struct cache *cache, uint64_t id)
+{
+    if (!inodes_content_void(cache->mount->inodes, id))
+        cache_forget_attr(cache->mount, id);
 }
 
 /* A name that comes or goes changes its directory's times and number of children. */

@@ -40,9 +40,12 @@ bool cache_forget_attr(const struct mount *mount, uint64_t id);
 /* Call this inside the gate, before the reply to a GETATTR that may belong to a stat. It takes the leaving names
  * (inode.h) out of the link count again. The kernel then shows the reply to the caller, but keeps its own count. */
 void cache_show_links(struct cache *cache, fuse_ino_t ino, struct stat *attr);
-/* Call this when a file is opened, outside the gate. If an earlier invalidation missed a reply in flight, it makes the
- * kernel ask for the attributes again. */
+/* Call this outside the gate, after an open has got its version. It returns when the kernel has no attributes of an
+ * older version, so that fstat(2) agrees with read(2). */
 void cache_opened(struct cache *cache, uint64_t id);
+/* Call this before the reply to an O_TRUNC if the file has readers. The kernel sets its size to 0 a moment before it
+ * stops answering fstat(2) from its cache. */
+void cache_forget_size(const struct cache *cache, uint64_t id);
 /* Call this when a thread commits data from write calls that have returned. Each of them made the kernel invalidate its
  * cached size and times, and it may not cache new ones while the file is being written here. */
 void cache_written(struct cache *cache, uint64_t id);

@@ -66,6 +66,17 @@ static bool has_room_to_open(const struct handle *handle)
     return has_room || !handle_has_data(handle);
 }
 
+static bool meets_reader(const struct handle *handle)
+{
+    const struct handle *other = NULL;
+    files_lock(handle->mount);
+    do
+        other = handle_next(handle->file, other);
+    while (other && other->mode.writes);
+    files_unlock(handle->mount);
+    return other;
+}
+
 /* Makes a handle for the file that was found. */
 static int make_handle(fuse_req_t req, struct opening *opening, struct data *data, struct visit *visit)
 {
@@ -101,6 +112,8 @@ static int make_handle(fuse_req_t req, struct opening *opening, struct data *dat
         handle->voider = tid;
         const int emptied = handle_empty(handle, req, visit);
         code = opening->made ? ERR_OK : emptied; /* An error would imply that the file was not created. */
+        if (meets_reader(handle))
+            cache_forget_size(mount->cache, handle->id);
         commits_run(mount);
     }
     if (code == ERR_BUSY) {
