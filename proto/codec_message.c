@@ -129,6 +129,8 @@ static Pact__Heartbeat *pack_heartbeat(struct arena *arena, const struct message
     NEW(Pact__Heartbeat, heartbeat);
     to->sent_ms = from->sent_ms;
     to->applied = from->applied;
+    to->commit = from->commit;
+    to->lags = from->lags;
     to->refusing = from->refusing;
     return to;
 }
@@ -153,6 +155,7 @@ static Pact__Member *pack_member(struct arena *arena, const struct message_membe
     to->state_version_max = from->state_version_max;
     to->clients_version = from->clients_version;
     to->without_vote = from->without_vote;
+    to->slow = from->slow;
     to->tree_room_bytes = from->tree_room_bytes;
     return to;
 }
@@ -379,6 +382,7 @@ static bool unpack_members(struct arena *arena, const Pact__Status *from, struct
                                              .state_version_max = member->state_version_max,
                                              .without_vote = member->without_vote,
                                              .clients_version = member->clients_version,
+                                             .slow = member->slow,
                                              .tree_room_bytes = member->tree_room_bytes};
     }
     to->members = members;
@@ -466,6 +470,8 @@ static bool unpack_case(struct arena *arena, const Pact__Message *from, struct m
         to->heartbeat = (struct message_heartbeat){
             .sent_ms = from->heartbeat->sent_ms,
             .applied = from->heartbeat->applied,
+            .commit = from->heartbeat->commit,
+            .lags = from->heartbeat->lags,
             .refusing = from->heartbeat->refusing,
         };
         return true;

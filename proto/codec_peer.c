@@ -120,6 +120,9 @@ static Pact__Zab *pack_zab(struct arena *arena, const struct zab_message *from)
     to->last = from->last;
     to->count = from->count;
     to->sent_ms = from->sent_ms;
+    to->sync_ms = from->sync_ms;
+    to->stands_back = from->stands_back;
+    to->slow_link = from->slow_link;
     to->echo_ms = from->echo_ms;
     return to;
 }
@@ -269,6 +272,9 @@ static bool unpack_zab(const Pact__Zab *from, struct zab_message *to)
         .last = from->last,
         .count = from->count,
         .sent_ms = from->sent_ms,
+        .sync_ms = from->sync_ms,
+        .stands_back = from->stands_back,
+        .slow_link = from->slow_link,
         .echo_ms = from->echo_ms,
     };
     return true;

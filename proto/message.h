@@ -149,11 +149,21 @@ struct message_heartbeat {
     uint64_t sent_ms; /* the client's clock, returned as is */
     uint64_t applied; /* zxid */
     bool refusing;    /* ACK: the session lives, but for now no write is taken (the disk is full) */
+    uint64_t commit;  /* ACK: the newest commit point that the replica knew when the heartbeat came */
+    bool lags;        /* ACK: another replica would serve the client better */
 };
 
 struct message_sync {
     uint64_t id;   /* returned as is */
     uint64_t zxid; /* SYNCED: the commit point */
+};
+
+enum member_slow {
+    MEMBER_SLOW_DISK = 1,
+    MEMBER_SLOW_LINK = 2, /* The leader finds its link to the member slow. */
+    MEMBER_RESIGNED = 4,  /* The member has lately stopped leading, because its links were slow. */
+    MEMBER_LAGS = 8,      /* The member tells its mounts to leave. */
+    MEMBER_SLOW_LINKS = MEMBER_SLOW_LINK | MEMBER_RESIGNED,
 };
 
 struct message_member {
@@ -167,6 +177,7 @@ struct message_member {
     uint32_t clients_version;   /* the newest that all clients on it can apply; 0: none is older than their replica */
     bool without_vote;          /* the list of members has it as an observer, or as one that is still joining */
     uint64_t tree_room_bytes;   /* the largest tree that its memory has room for; 0: not known */
+    uint32_t slow;              /* a set of enum member_slow */
 };
 
 /* What a replica offers to ZooKeeper's clients. */

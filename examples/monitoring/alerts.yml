@@ -43,6 +43,15 @@ groups:
           summary: "Member {{ $labels.id }} of {{ $labels.job }} is {{ $value | humanize }} log entries behind."
           description: The mounts that use this member show old data. Check the member's disk and network.
 
+      - alert: PactfsMemberSlow
+        expr: max by (job, id, part) (pactfs_member_slow) == 1
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.part }} of member {{ $labels.id }} of {{ $labels.job }} is slow."
+          description: >-
+            Writes slow down whenever a majority needs this member. See SLOW MEMBERS in pactfs-operations(7).
+
       # A rolling restart of three replicas causes up to three elections.
       - alert: PactfsFrequentElections
         expr: max by (job) (changes(pactfs_epoch[15m])) > 3

@@ -101,6 +101,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="PactfsMemberLagging",id="3"}', value: 1}
 
+  - name: A link is slow for one large file, and a disk stays slow
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_member_slow{job="pactfs",instance="a",id="2",part="link"}', values: 1 1 0x7}
+      - {series: 'pactfs_member_slow{job="pactfs",instance="a",id="3",part="disk"}', values: 1x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="PactfsMemberSlow",id="3",part="disk"}', value: 1}
+
   - name: Three elections are tolerated, and a fourth is not
     interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-/* Dials a server, runs the link, and leaves a server that is silent, slow to come up, or worse than another. What the
+/* Dials a server, runs the link, and leaves a server that is silent, slow, or worse than another. What the
  * link brings goes into the inbox. */
 #include <stdio.h>
 #include <string.h>
@@ -100,6 +100,36 @@ static bool is_silent(struct client *client, uint64_t now_ms)
     return client->silent_ms >= CLIENT_SILENCE_MS;
 }
 
+/* Only a trial shows whether the thin part of the link is at the server or here. A move loads the view again, so it
+ * must be able to save more than that. If a majority of the servers is no better, the client stays. */
+static bool begins_trial(struct client *client, const struct link_load *load, uint64_t now_ms)
+{
+    if (now_ms - client->trial_ms >= CLIENT_TRIALS_MS)
+        client->trials = 0;
+    if (load->delay_ms < LIMIT_SLOW_MS + number_min(2 * load->empty_ms, LIMIT_SLOW_MS) ||
+        client->trials >= client->servers.count / 2 ||
+        link_queued_bytes(dial_link(client->dial)) <= LIMIT_CREDIT_BYTES + state_view_bytes(client->tree.state))
+        return false;
+    client->trials++;
+    client->trial_ms = now_ms;
+    return true;
+}
+
+/* Answers can be late behind the client's own bulk data, until the link has been measured. A move would send that data
+ * again. */
+static bool serves_badly(struct client *client, uint64_t now_ms)
+{
+    const struct link_load load = link_load(dial_link(client->dial));
+    const uint64_t bytes = load.received_bytes + load.delivered_bytes;
+    if (!client->up || bytes >= client->bulk_bytes + CLIENT_BULK_BYTES) {
+        client->bulk_bytes = bytes;
+        client->bulk_ms = now_ms;
+    }
+    const enum learner_service service = client->up ? learner_service(client->learner) : LEARNER_SERVED_WELL;
+    return service == LEARNER_REPLICA_LAGS || begins_trial(client, &load, now_ms) ||
+           (service == LEARNER_ANSWERS_LATE && now_ms - client->bulk_ms >= CLIENT_SILENCE_MS);
+}
+
 /* Returns how long a link may take to come up. That needs three round trips, so a far server looks like one that hangs.
  * Every second pass over the servers therefore waits long, unless a server refuses the connection. */
 static uint64_t patience_ms(const struct client *client)
@@ -132,7 +162,7 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
         client->missed_dials++;
         leave = true;
     }
-    if (several && up && is_silent(client, now_ms)) {
+    if (several && up && (is_silent(client, now_ms) || serves_badly(client, now_ms))) {
         dial_down(client, ERR_UNREACHABLE);
         leave = true;
     }

@@ -22,12 +22,14 @@
 #include "replica/net/port.h"
 
 enum {
-    CLIENT_PATIENCE_MS = 300, /* with several servers: one whose link is not up by then is left for the next */
-    CLIENT_DIAL_TRIPS = 5,    /* or after so many of the last link's round trips: see patience_ms */
-    CLIENT_AVOID_MS = 500,    /* and tried again after this, if others are there */
-    CLIENT_WATCH_MS = 50,     /* with several servers: how often a link that is up is looked at, for its silence */
-    CLIENT_SILENCE_MS = 1000, /* … and of own running time, until a silent one is left (about two LINK_PING_MS) */
-    CLIENT_SLEEP_MS = 1000,   /* the longest sleep */
+    CLIENT_PATIENCE_MS = 300,     /* with several servers: one whose link is not up by then is left for the next */
+    CLIENT_DIAL_TRIPS = 5,        /* or after so many of the last link's round trips: see patience_ms */
+    CLIENT_AVOID_MS = 500,        /* and tried again after this, if others are there */
+    CLIENT_WATCH_MS = 50,         /* with several servers: how often a link that is up is looked at, for its silence */
+    CLIENT_SILENCE_MS = 1000,     /* … and of own running time, until a silent one is left (about two LINK_PING_MS) */
+    CLIENT_BULK_BYTES = 8 * 1024, /* A link that carries so much in CLIENT_SILENCE_MS is busy, and does not trickle. */
+    CLIENT_TRIALS_MS = 300000,    /* A client remembers for so long that it has left servers for a thin link. */
+    CLIENT_SLEEP_MS = 1000,       /* the longest sleep */
 };
 
 /* The state of client_members.c. */
@@ -79,6 +81,8 @@ struct client {
     bool up;                      /* the link, as last seen */
     uint64_t watched_ms;          /* when that was */
     uint64_t received, silent_ms; /* of the link that is up: genuine frames; own running time since the last */
+    uint64_t bulk_bytes, bulk_ms; /* what that link had carried when it last was busy, and when that was */
+    uint64_t trials, trial_ms;    /* the servers that were left for a thin link, and when the last one was */
 
     pthread_mutex_t mutex;
     pthread_cond_t moved; /* ready, refusal or link changed (client_wait_ready) */

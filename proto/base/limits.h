@@ -121,9 +121,12 @@
 #define LIMIT_CREDIT_MESSAGES     64u               /* unacknowledged pieces that any link may have */
 #define LIMIT_CREDIT_BYTES        (64u * KIB)       /* unacknowledged bytes that any link may have */
 #define LIMIT_WINDOW_BYTES        (8u * MIB)        /* unacknowledged bytes of a link that is long and fast (pace.h) */
-#define LIMIT_WINDOWS_BYTES       (64u * MIB)  /* the same above the credit, for all links of a port or of a mesh */
-#define PACE_QUEUE_MS             150u         /* a window above its minimum delays a message by at most about this */
-#define PACE_MEMORY_MS            5000u        /* a measured round trip or rate is trusted for so long */
+#define LIMIT_WINDOWS_BYTES       (64u * MIB) /* the same above the credit, for all links of a port or of a mesh */
+#define PACE_QUEUE_MS             150u        /* a window above its minimum delays a message by at most about this */
+#define PACE_MEMORY_MS            5000u       /* a measured round trip or rate is trusted for so long */
+#define THIN_PIECE_BYTES          KIB         /* the pieces of a message on a link that is thin, or not measured yet */
+#define THIN_PIECE_MS             50u         /* a larger piece must cross the link within this time */
+#define THIN_QUEUE_MS             250u /* a thin link uses less than its credit, so that heartbeats wait about this long */
 #define LIMIT_CHUNK_BYTES         (256u * KIB) /* a chunk of a snapshot on the wire */
 #define LIMIT_ANSWER_BYTES        (64u * KIB)  /* records in one part of an answer */
 #define LIMIT_QUERIES             16u          /* unanswered queries of one link; more are refused */
@@ -143,7 +146,7 @@
 #define LOG_WAIT_MS               50u                /* a daemon waits at most so long in a second for its log */
 #define LOG_FLUSH_MS              1000u              /* and so long before it forks or exits */
 #define LIMIT_ARENA_BYTES         (16u * MIB)        /* memory one unpacked message may take */
-#define LIMIT_URGENT_BYTES        KIB                /* a message outside the credit of others: heartbeats */
+#define LIMIT_URGENT_BYTES        (16u * KIB)        /* a message outside the credit of others: heartbeats */
 #define LINK_ACK_MS               20u                /* what was received is acknowledged at the latest after this */
 #define LINK_PING_MS              550u               /* a quiet link is pinged this often; heartbeats come sooner */
 #define LINK_SILENCE_MS           3000u              /* a link that has been silent this long is down */
@@ -154,7 +157,11 @@
 #define LIMIT_MISSED_CHANGES   65536u      /* the newest changes, kept for mounts that reconnect */
 #define LIMIT_SNAPSHOT_CURSORS 8u          /* snapshots being taken at once, the disk's included */
 #define LIMIT_BATCH_BYTES      (4u * MIB)  /* entries under one fdatasync */
-#define LIMIT_SLOW_MS          1000u       /* a slower write or sync of the log is reported */
+#define LIMIT_SLOW_MS          1000u       /* a slower write, sync of the log or link is reported */
+#define LIMIT_SYNC_MS          10000u      /* replicas wait for each other's disks as if no sync took longer */
+#define SLOWER_DISK_MS         100u        /* a replica does not lead if its syncs take this long, … */
+#define SLOWER_DISK_TIMES      4u          /* … and this many times as long as those of a quorum */
+#define LIMIT_LAG_MS           3000u       /* a replica that is behind for longer lags, and a mount is stale */
 
 /* The ensemble. */
 #define LIMIT_REPLICAS       7u  /* that vote */

@@ -209,6 +209,18 @@ size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
     return member != NULL ? link_queued_bytes(member->link) : 0;
 }
 
+struct link_load mesh_load(const struct mesh *mesh, uint32_t peer)
+{
+    const struct member *member = member_of(mesh, peer);
+    return member != NULL ? link_load(member->link) : (struct link_load){0};
+}
+
+void mesh_set_patience(struct mesh *mesh, uint64_t patience_ms)
+{
+    for (size_t i = 0; i < mesh->count; i++)
+        link_set_patience(mesh->members[i]->link, patience_ms);
+}
+
 bool mesh_is_up(const struct mesh *mesh, uint32_t peer)
 {
     const struct member *member = member_of(mesh, peer);

@@ -41,8 +41,11 @@ static uint64_t receive(struct replica *replica)
 {
     bool more = false; /* It is ignored, because the descriptors stay readable. */
     uint64_t due_ms = UINT64_MAX;
-    if (replica->ensemble.mesh)
+    slow_parts_tell_disk(replica);
+    if (replica->ensemble.mesh) {
         due_ms = mesh_run(replica->ensemble.mesh, clock_ms(), RECEIVE_BUDGET, &more);
+        slow_parts_hear_pieces(replica);
+    }
     due_ms = number_min(due_ms, ensemble_tick(replica));
     return number_min(due_ms, port_run(replica->mounts.port, clock_ms(), RECEIVE_BUDGET, &more));
 }
@@ -56,7 +59,7 @@ static void turn(struct replica *replica)
     zk_run(replica);
     peers_flush(replica);
     bool more = followers_pump(replica);
-    pipeline_sync(replica);
+    pipeline_sync_soon(replica);
     ensemble_run(replica);
     pipeline_allow_time(replica);
     zk_tell(replica);
@@ -79,7 +82,8 @@ static void turn(struct replica *replica)
     peers_flush(replica);
     more |= replica->ensemble.event_count > 0;
     due_ms = number_min(due_ms, leader_queries_due_ms(replica));
-    more |= store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* appended after the sync */
+    more |= replica->log_sync.state == LOG_SYNC_IDLE &&
+            store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* appended after the sync */
     replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->ensemble.zab)));
 }
 
@@ -412,6 +416,7 @@ int replica_end(struct replica *replica)
     uv_timer_stop(&replica->tick_timer);
     uv_timer_stop(&replica->due_timer);
     uv_idle_stop(&replica->more);
+    pipeline_sync(replica);
     checkpoint_stop(replica);
     priority_come_forward();
     replica->full |= replica->failure == ERR_NO_SPACE;

@@ -30,13 +30,18 @@
  *
  *     state      parts  scrub  dead     leaves it by
  *     clean      none   no     no       store_append → filled
- *     filled     some   no     no       store_sync: written → clean; disk full → withdrawn; any other error → dead
+ *     filled     some   no     no       store_sync_begin → syncing
+ *     syncing    any    no     no       store_sync_end: written → clean or filled; disk full → withdrawn; else dead
  *     withdrawn  some   yes    no       the next call scrubs: done → clean; disk full → withdrawn; other error → dead
  *     dead                     yes      never: the process must start again from the disk */
 #include "replica/store/internal.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
+
+#include "proto/base/memory.h"
 
 /* --- parts --- */
 
@@ -138,24 +143,43 @@ static int part_for(struct store *store, size_t len, struct part **part)
     return fits_segment(store, *part, len) ? ERR_OK : next_part(store, &start, part);
 }
 
-/* --- withdrawing --- */
+/* --- writing --- */
+
+static bool transfer_run(const struct disk *disk, struct transfer *transfer)
+{
+    if (transfer->count > 0)
+        transfer->write_rc = disk->write(disk->self, transfer->file, transfer->from * LOG_SECTOR_BYTES,
+                                         transfer->sectors, (size_t)transfer->count * LOG_SECTOR_BYTES);
+    if (transfer->write_rc == 0)
+        transfer->sync_rc = disk->sync(disk->self, transfer->file);
+    return transfer->write_rc == 0 && transfer->sync_rc == 0;
+}
+
+static int transfer_result(struct store *store, const struct transfer *transfer)
+{
+    char name[NAME_BYTES];
+    const int rc = transfer->write_rc;
+    if (rc == 0 && transfer->sync_rc == 0)
+        return ERR_OK;
+    segment_name(transfer->number, name);
+    if (rc == 0)
+        return store_final(store, disk_error(store->text, transfer->sync_rc, name, "sync"));
+    const int code = disk_error(store->text, rc, name, "write at offset %llu",
+                                (unsigned long long)transfer->from * LOG_SECTOR_BYTES);
+    return store_final(store, rc == -EFBIG ? ERR_IO : code); /* the file had its size before: it will not pass */
+}
 
 int sectors_write(struct store *store, struct segment *segment, uint64_t from, const uint8_t *sectors, uint64_t count)
 {
     int code = segment_open(store, segment);
     if (code != ERR_OK)
         return code;
-    char name[NAME_BYTES];
-    segment_name(segment->number, name);
-    uint64_t offset = from * LOG_SECTOR_BYTES;
-    int rc = store->disk.write(store->disk.self, segment->file, offset, sectors, (size_t)count * LOG_SECTOR_BYTES);
-    if (rc != 0) {
-        code = disk_error(store->text, rc, name, "write at offset %llu", (unsigned long long)offset);
-        return store_final(store, rc == -EFBIG ? ERR_IO : code); /* the file had its size before: it will not pass */
-    }
-    rc = store->disk.sync(store->disk.self, segment->file);
-    return rc != 0 ? store_final(store, disk_error(store->text, rc, name, "sync")) : ERR_OK;
+    struct transfer transfer = {segment->file, segment->number, from, count, sectors, 0, 0};
+    transfer_run(&store->disk, &transfer);
+    return transfer_result(store, &transfer);
 }
+
+/* --- withdrawing --- */
 
 int sectors_write_zeros(struct store *store, struct segment *segment, uint64_t from, uint64_t count)
 {
@@ -200,6 +224,7 @@ static int withdraw(struct store *store, int code, size_t written)
 
 void log_discard(struct store *store)
 {
+    assert(store->job.count == 0);
     if (!store->scrub)
         store->part_count = 0;
     store->appended = store->last;
@@ -213,6 +238,34 @@ static int ready(struct store *store)
 
 /* --- append and sync --- */
 
+static int hold_entry(struct store *store, uint64_t zxid, struct bytes entry)
+{
+    struct sync_job *job = &store->job;
+    if (job->held_bytes + entry.len > LIMIT_BATCH_BYTES)
+        return store_fail(store, ERR_TOO_MANY, "too much was appended during a sync");
+    struct held_entry *held = mem_alloc(sizeof *held + entry.len);
+    held->zxid = store->appended = zxid;
+    held->len = entry.len;
+    if (entry.len > 0)
+        memcpy(held->bytes, entry.at, entry.len);
+    DL_APPEND(job->held, held);
+    job->held_bytes += entry.len;
+    return ERR_OK;
+}
+
+static int put_entry(struct store *store, uint64_t zxid, struct bytes entry)
+{
+    struct part *part;
+    const int code = part_for(store, RECORD_HEAD_BYTES + entry.len, &part);
+    if (code != ERR_OK)
+        return withdraw(store, code, 0);
+    struct record record = {.kind = RECORD_ENTRY, .zxid = zxid, .content = entry};
+    part_put_record(store, part, &record);
+    store->appended = zxid;
+    part->entries++;
+    return ERR_OK;
+}
+
 int store_append(struct store *store, uint64_t zxid, struct bytes entry)
 {
     int code = ready(store);
@@ -223,18 +276,10 @@ int store_append(struct store *store, uint64_t zxid, struct bytes entry)
     if (zxid <= store->appended)
         return store_fail(store, ERR_INVALID, "zxid 0x%llx cannot be appended after 0x%llx", (unsigned long long)zxid,
                           (unsigned long long)store->appended);
-    struct part *part;
-    code = part_for(store, RECORD_HEAD_BYTES + entry.len, &part);
-    if (code != ERR_OK)
-        return withdraw(store, code, 0);
-    struct record record = {.kind = RECORD_ENTRY, .zxid = zxid, .content = entry};
-    part_put_record(store, part, &record);
-    store->appended = zxid;
-    part->entries++;
-    return ERR_OK;
+    return store->job.count > 0 ? hold_entry(store, zxid, entry) : put_entry(store, zxid, entry);
 }
 
-static int part_write(struct store *store, const struct part *part, uint64_t batch)
+static struct transfer part_seal(struct store *store, const struct part *part, uint64_t batch)
 {
     struct segment *segment = &store->segments[part->segment];
     uint64_t seed = segment_seed(store->identity, segment->number), count = sectors_for(part->used);
@@ -243,7 +288,7 @@ static int part_write(struct store *store, const struct part *part, uint64_t bat
         struct stamp stamp = {.batch = batch, .index = (uint32_t)i, .count = (uint32_t)count};
         sector_seal(part_sector(store, part, i), seed, part->from + i, &stamp);
     }
-    return sectors_write(store, segment, part->from, part_sector(store, part, 0), count);
+    return (struct transfer){segment->file, segment->number, part->from, count, part_sector(store, part, 0), 0, 0};
 }
 
 /* The part is durable: the store's notes follow. */
@@ -266,22 +311,83 @@ static void part_done(struct store *store, const struct part *part)
         segment_close(store, &store->segments[store->tail++]);
 }
 
-int store_sync(struct store *store)
+/* The sector after the last batch has zeros already (invariant 1). */
+static int begin_empty_sync(struct store *store)
 {
-    int code = ready(store);
-    if (code != ERR_OK || store->part_count == 0)
+    struct segment *tail = &store->segments[store->tail];
+    const int code = segment_open(store, tail);
+    memset(store->buffer, 0, LOG_SECTOR_BYTES);
+    store->job.transfers[0] =
+        (struct transfer){tail->file, tail->number, tail->end, tail->end < tail->sectors, store->buffer, 0, 0};
+    store->job.count = code == ERR_OK;
+    return code;
+}
+
+int store_sync_begin(struct store *store)
+{
+    assert(store->job.count == 0);
+    const int code = ready(store);
+    if (code != ERR_OK)
         return code;
-    for (size_t i = 0; i < store->part_count; i++) {
-        code = part_write(store, &store->parts[i], store->next_batch + i);
+    store->job = (struct sync_job){.count = store->part_count, .zxid = store->appended};
+    for (size_t i = 0; i < store->part_count; i++)
+        store->job.transfers[i] = part_seal(store, &store->parts[i], store->next_batch + i);
+    return store->part_count > 0 ? ERR_OK : begin_empty_sync(store);
+}
+
+void store_sync_work(struct store *store)
+{
+    for (size_t i = 0; i < store->job.count && transfer_run(&store->disk, &store->job.transfers[i]); i++)
+        continue;
+}
+
+static int finish_sync(struct store *store)
+{
+    const struct sync_job job = store->job;
+    store->job = (struct sync_job){0};
+    for (size_t i = 0; i < job.count; i++) {
+        const int code = transfer_result(store, &job.transfers[i]);
         if (code != ERR_OK)
-            return withdraw(store, code, i + 1);
+            return withdraw(store, code, store->part_count > 0 ? i + 1 : 0);
     }
     for (size_t i = 0; i < store->part_count; i++)
         part_done(store, &store->parts[i]);
     store->part_count = 0;
-    store->last = store->appended;
+    store->last = store->appended = job.zxid;
     preparer_wake(store);
     return ERR_OK;
+}
+
+int store_sync(struct store *store)
+{
+    assert(store->job.count == 0);
+    int code = ready(store);
+    if (code != ERR_OK || store->part_count == 0 || (code = store_sync_begin(store)) != ERR_OK)
+        return code;
+    store_sync_work(store);
+    return finish_sync(store);
+}
+
+static int put_held(struct store *store, const struct held_entry *held)
+{
+    const struct bytes entry = {held->bytes, held->len};
+    int code = put_entry(store, held->zxid, entry);
+    if (code != ERR_TOO_MANY)
+        return code;
+    code = store_sync(store);
+    return code == ERR_OK ? put_entry(store, held->zxid, entry) : code;
+}
+
+int store_sync_end(struct store *store)
+{
+    struct held_entry *held = store->job.held;
+    int code = finish_sync(store);
+    for (struct held_entry *next; held != NULL; held = next) {
+        next = held->next;
+        code = code == ERR_OK ? put_held(store, held) : code;
+        free(held);
+    }
+    return code;
 }
 
 int log_write_mark(struct store *store, const struct record *record)

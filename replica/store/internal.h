@@ -60,6 +60,30 @@ struct part {
     uint64_t entries;
 };
 
+/* Sectors on their way to the disk. The writing thread needs nothing else of the store. */
+struct transfer {
+    struct disk_file *file;
+    uint64_t number, from, count; /* the segment, and the sectors in it */
+    const uint8_t *sectors;
+    int write_rc, sync_rc; /* 0 or -errno */
+};
+
+/* An entry that was appended during a sync. */
+struct held_entry {
+    struct held_entry *prev, *next;
+    uint64_t zxid;
+    size_t len;
+    uint8_t bytes[];
+};
+
+struct sync_job {
+    struct transfer transfers[PARTS_MAX];
+    size_t count;            /* 0: no sync is under way */
+    uint64_t zxid;           /* the last entry that it writes */
+    struct held_entry *held; /* a utlist; owned */
+    size_t held_bytes;
+};
+
 /* A record that makes earlier ones void. */
 struct mark {
     uint64_t batch; /* it is in; earlier batches are concerned */
@@ -131,6 +155,7 @@ struct store {
     size_t buffer_bytes;
     struct part parts[PARTS_MAX];
     size_t part_count;
+    struct sync_job job;
     bool scrub; /* the parts were withdrawn, but the disk may still show some of their sectors */
 
     struct snapshot *snapshots; /* by zxid, ascending */

@@ -174,6 +174,7 @@ void store_close(struct store *store)
     if (store == NULL)
         return;
     assert(!store->writing); /* end the snapshot writer first */
+    assert(store->job.count == 0);
     preparer_stop(store);
     segments_forget(store);
     free(store->segments);

@@ -64,6 +64,12 @@ uint64_t store_since_snapshot_entries(const struct store *store);
 int store_append(struct store *store, uint64_t zxid, struct bytes entry);
 /* Everything appended is durable on ERR_OK. After ERR_NO_SPACE nothing appended since the last sync is there. */
 int store_sync(struct store *store);
+/* These three are store_sync in steps, of which the second may run in another thread. If the first returns ERR_OK, the
+ * others must follow. Between them, store_sync, store_truncate, store_snapshot_done and store_close are forbidden, and
+ * what is appended waits for the next sync. Without appended entries, the steps write a sector that changes nothing. */
+int store_sync_begin(struct store *store);
+void store_sync_work(struct store *store);
+int store_sync_end(struct store *store);
 /* Removes every entry above zxid, durably (Zab's TRUNC). Syncs first what was appended. ERR_INVALID: it would reach
  * behind the newest snapshot. */
 int store_truncate(struct store *store, uint64_t zxid);

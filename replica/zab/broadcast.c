@@ -39,11 +39,12 @@ static void tell_commit(struct zab *zab, struct peer *peer, uint64_t zxid)
     emit_send(zab, peer, &(struct zab_message){.kind = ZAB_COMMIT, .epoch = zab->term, .zxid = zxid});
 }
 
+/* The leader's own disk counts in any case, so that no request names a session that the leader cannot apply yet. */
 void broadcast_commit(struct zab *zab)
 {
     if (zab->role != ZAB_LEADING || zab->phase != ZAB_BROADCAST)
         return;
-    uint64_t durable = quorum_durable(zab);
+    uint64_t durable = number_min(quorum_durable(zab), zab->durable);
     if (durable <= zab->commit)
         return;
     zab->commit = durable;
@@ -65,15 +66,26 @@ void broadcast_commit_early(struct zab *zab)
     }
 }
 
+/* Pings alone could fill a link that trickles, so only a few are under way. A later ping stands for those left out. */
+static bool takes_ping(const struct zab *zab, const struct peer *peer)
+{
+    enum { PINGS_PER_TRIP = 8 };
+    const uint64_t pause_ms = round_trip_least_ms(&peer->round_trip) / PINGS_PER_TRIP;
+    return pause_ms <= zab->timing.ping_ms ||
+           zab->run_ms - peer->pinged_ms >= number_min(pause_ms, zab->adapts ? pause_ms : zab->timing.silence_ms / 4);
+}
+
 void broadcast_ping(struct zab *zab)
 {
     zab->ping++;
     zab->ping_ms = zab->run_ms + zab->timing.ping_ms;
-    FOR_PEERS (zab, peer)
-        if (peer->stage >= ASKING)
-            emit_send(
-                zab, peer,
-                &(struct zab_message){.kind = ZAB_PING, .epoch = zab->term, .zxid = zab->commit, .round = zab->ping});
+    FOR_PEERS (zab, peer) {
+        if (peer->stage < ASKING || !takes_ping(zab, peer))
+            continue;
+        peer->pinged_ms = zab->run_ms;
+        emit_send(zab, peer,
+                  &(struct zab_message){.kind = ZAB_PING, .epoch = zab->term, .zxid = zab->commit, .round = zab->ping});
+    }
 }
 
 /* Answers the barriers whose ping a quorum has answered: at that time it was the leader still, so that nothing was

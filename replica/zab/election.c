@@ -26,7 +26,7 @@ static bool may_found(const struct zab *zab)
 /* A candidate has a history (or founds the ensemble), may vote, has space, and enough links to be followed. */
 static bool may_stand(const struct zab *zab)
 {
-    if (zab->full || !is_listed(zab, zab->id, zab->tag))
+    if (zab->full || !is_listed(zab, zab->id, zab->tag) || slowness_abstains(zab))
         return false;
     if (zab->bootstrap || zab_alone(zab))
         return true;
@@ -227,7 +227,7 @@ static void evaluate(struct zab *zab)
 {
     assert(zab->role == ZAB_LOOKING);
     zab->bootstrap = may_found(zab);
-    if (adopt_best(zab)) {
+    if (!slowness_abstains(zab) && adopt_best(zab)) {
         zab->agreed = false;
         election_tell_all(zab);
     }

@@ -313,8 +313,10 @@ uint64_t follower_deadline(const struct zab *zab)
 {
     uint64_t deadline = zab->progress_ms + patience_phase_ms(zab);
     for (size_t i = 0; i < zab->peer_count; i++) {
+        if (zab->peers[i].id != zab->leader)
+            continue;
         uint64_t silence = zab->peers[i].heard_ms + patience_silence_ms(zab, &zab->peers[i]);
-        if (zab->peers[i].id == zab->leader && (zab->acknowledged || silence < deadline))
+        if (zab->acknowledged || silence < deadline)
             deadline = silence;
     }
     return deadline;

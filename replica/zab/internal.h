@@ -31,6 +31,9 @@ struct peer {
     bool suspected, wronged; /* of being down, since suspected_ms; wrongly so, lately at wronged_ms (patience.c) */
     uint64_t suspected_ms, wronged_ms;
     struct round_trip round_trip;
+    uint32_t sync_ms; /* This and the next are as it last said. */
+    bool stands_back;
+    bool is_slow_to, is_slow_from; /* Each direction of the link is measured by its sender. */
 
     /* The rest is the leader's. */
     enum stage stage;
@@ -41,6 +44,7 @@ struct peer {
     uint64_t durable;   /* as it last said */
     uint64_t commit;    /* the zxid of the last UP_TO_DATE or COMMIT that it was sent */
     uint64_t pong;      /* the last ping it answered */
+    uint64_t pinged_ms; /* running time of the last ping that it was sent */
     bool promised;      /* its ACK_EPOCH counts: it accepted this epoch from this leader first */
     bool told;          /* NEW_LEADER was sent */
     bool fed, welcomed; /* ZAB_FEED is on; UP_TO_DATE was sent */
@@ -84,6 +88,13 @@ struct zab {
     uint32_t patience;    /* a silence lasts so many times timing.silence_ms: 1, 2 … ZAB_PATIENCE */
     uint64_t calm_ms;     /* (running time) of the last wrong suspicion, or step back to less patience */
     uint64_t progress_ms; /* (running time, as all below) of the last progress in discovery and synchronisation */
+
+    /* Slowness. */
+    uint32_t sync_ms, told_sync_ms; /* of this replica's disk; of a quorum, as the leader last said */
+    bool has_slower_disk;
+    uint64_t served_ms;      /* when it last led or followed */
+    uint64_t stands_back_ms; /* until then its links count as too slow to lead */
+    uint64_t may_resign_ms;
 
     /* Election. */
     uint64_t round;
@@ -154,6 +165,13 @@ uint64_t patience_phase_ms(const struct zab *zab);         /* without progress *
 void patience_suspect(struct zab *zab, struct peer *peer); /* it has been silent for too long */
 void patience_heard(struct zab *zab, struct peer *peer);   /* a sign of life: sets heard_ms */
 void patience_tick(struct zab *zab);
+
+/* --- slowness.c --- */
+
+void slowness_send(const struct zab *zab, const struct peer *peer, struct zab_message *message);
+void slowness_receive(struct zab *zab, struct peer *peer, const struct zab_message *message);
+bool slowness_resigns(struct zab *zab);        /* If it returns true, the leader must step down. */
+bool slowness_abstains(const struct zab *zab); /* The replica leaves the election to the others. */
 
 /* --- election.c --- */
 

@@ -328,7 +328,8 @@ void leader_tick(struct zab *zab)
         leader_step_down(zab);
         return;
     }
-    if (zab->phase == ZAB_SYNCHRONISATION && !zab->synced && waited >= patience_phase_ms(zab)) {
+    if ((zab->phase == ZAB_SYNCHRONISATION && !zab->synced && waited >= patience_phase_ms(zab)) ||
+        slowness_resigns(zab)) {
         leader_step_down(zab);
         return;
     }

@@ -6,7 +6,8 @@
  * last twice as long; four times, if even then it happens twice within a short while. In calm times it becomes short
  * again. Safety never depends on it. Times are one's own running time.
  *
- * A distant peer may be silent for longer, because each lost packet stops its link for a round trip or more. */
+ * A distant peer may be silent for longer, because each lost packet stops its link for a round trip or more. If a
+ * quorum cannot be had without a slow disk, all wait longer too (slowness.c). */
 #include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
@@ -31,9 +32,14 @@ uint64_t zab_silence_ms(const struct zab *zab)
     return silence_ms;
 }
 
+static uint64_t scaled_ms(const struct zab *zab, uint32_t usual_ms)
+{
+    return number_max((uint64_t)usual_ms * zab->patience, zab_disk_patience_ms(zab));
+}
+
 uint64_t patience_silence_ms(const struct zab *zab, const struct peer *peer)
 {
-    return number_max((uint64_t)zab->timing.silence_ms * zab->patience, measured_ms(zab, peer));
+    return number_max(scaled_ms(zab, zab->timing.silence_ms), measured_ms(zab, peer));
 }
 
 bool patience_is_silent(const struct zab *zab, const struct peer *peer)
@@ -43,12 +49,12 @@ bool patience_is_silent(const struct zab *zab, const struct peer *peer)
 
 uint64_t patience_longest_ms(const struct zab *zab)
 {
-    return number_max((uint64_t)zab->timing.silence_ms * zab->patience, zab_silence_ms(zab));
+    return number_max(scaled_ms(zab, zab->timing.silence_ms), zab_silence_ms(zab));
 }
 
 uint64_t patience_phase_ms(const struct zab *zab)
 {
-    return number_max((uint64_t)zab->timing.phase_ms * zab->patience, zab->adapts ? zab_silence_ms(zab) : 0);
+    return number_max(scaled_ms(zab, zab->timing.phase_ms), zab->adapts ? zab_silence_ms(zab) : 0);
 }
 
 void patience_suspect(struct zab *zab, struct peer *peer)

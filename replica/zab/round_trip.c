@@ -75,6 +75,11 @@ void round_trip_new_link(struct round_trip *trip)
     trip->echo_ms = 0;
 }
 
+uint64_t round_trip_least_ms(const struct round_trip *trip)
+{
+    return number_min(trip->least_us, trip->least_before_us) / US_PER_MS;
+}
+
 uint64_t round_trip_timeout_ms(const struct round_trip *trip)
 {
     if (trip->state != ROUND_TRIP_MEASURED)

@@ -24,6 +24,8 @@ void round_trip_send(struct round_trip *trip, uint64_t now_ms, struct zab_messag
 void round_trip_receive(struct round_trip *trip, uint64_t now_ms, const struct zab_message *message);
 /* Forgets the peer's clock, because the peer may have restarted. The measurements stay. */
 void round_trip_new_link(struct round_trip *trip);
+/* Returns the shortest recent round trip, or 0 if none is known. */
+uint64_t round_trip_least_ms(const struct round_trip *trip);
 /* Returns how long delay and loss alone may keep the peer silent: at most LINK_SILENCE_MS, and 0 if nothing is known.
  */
 uint64_t round_trip_timeout_ms(const struct round_trip *trip);

@@ -33,6 +33,7 @@ void emit_send(struct zab *zab, struct peer *peer, const struct zab_message *mes
     action->message.last = zab->now_zxid;
     action->message.first = zab_newest_list(zab);
     round_trip_send(&peer->round_trip, zab->now_ms, &action->message);
+    slowness_send(zab, peer, &action->message);
 }
 
 void emit_epochs(struct zab *zab, struct zab_epochs epochs)

@@ -32,6 +32,7 @@
  *                              the counter is used up; it has no vote
  *                              in a list that is committed               LOOKING
  *   LEADING, any               no quorum responds; disk full (not alone) LOOKING
+ *                              it is slow, and the others are a quorum   LOOKING
  *   FOLLOWING, discovery       NEW_EPOCH ≥ accepted                      accepted = e', FOLLOWING, synchronisation
  *   FOLLOWING, synchronisation SYNC                                      in step (TRUNC: cut first; SNAP: when loaded)
  *                              NEW_LEADER, durable up to its zxid        current = e', ACK_NEW_LEADER
@@ -284,6 +285,8 @@ static void run(struct zab *zab, uint64_t now_ms)
 static void tick(struct zab *zab)
 {
     patience_tick(zab);
+    if (zab->phase == ZAB_BROADCAST)
+        zab->served_ms = zab->run_ms;
     if (!zab->started) {
         zab->started = true;
         election_start(zab);
@@ -312,7 +315,7 @@ static void link_up(struct zab *zab, struct peer *peer, uint64_t tag)
 {
     link_down(zab, peer); /* one that is up already was reset */
     peer->linked = true;
-    peer->spoke = false;
+    peer->spoke = peer->is_slow_from = false;
     peer->tag = tag;
     round_trip_new_link(&peer->round_trip);
     patience_heard(zab, peer);
@@ -326,6 +329,7 @@ static void receive(struct zab *zab, struct peer *peer, const struct zab_message
         return; /* what a link that was dropped has left */
     patience_heard(zab, peer);
     round_trip_receive(&peer->round_trip, zab->now_ms, message);
+    slowness_receive(zab, peer, message);
     peer->voter = message->voter;
     peer->spoke = true;
     if (message->kind != ZAB_ENTRIES && message->last != 0 && message->last == zab->next_zxid)
@@ -413,7 +417,7 @@ static void heard(struct zab *zab, struct peer *peer)
 {
     if (peer->linked)
         patience_heard(zab, peer);
-    if (zab->role == ZAB_FOLLOWING && zab->leader == peer->id)
+    if (zab->role == ZAB_FOLLOWING && zab->leader == peer->id && !ZAB_BUG(ONLY_WHOLE_ENTRIES))
         zab->progress_ms = zab->run_ms;
 }
 
@@ -578,6 +582,7 @@ size_t zab_peers(const struct zab *zab, struct zab_peer_status *list, size_t cap
             continue;
         list[i].following = peer->stage >= ASKING;
         list[i].synchronised = peer->welcomed;
+        list[i].slow_link = peer->linked && peer->is_slow_from;
         list[i].durable = peer->durable;
     }
     return count;

@@ -103,6 +103,9 @@ struct zab_message {
     /* VOTE, PING, PONG: the sender's clock, and the receiver's last sent_ms plus the time since that arrived. 0: none.
      */
     uint64_t sent_ms, echo_ms;
+    uint32_t sync_ms; /* VOTE, PONG: the time of a sync of the sender's disk; PING: zab_quorum_sync_ms */
+    bool stands_back; /* VOTE, PONG: the sender is too slow to lead, if others can */
+    bool slow_link;   /* VOTE, PONG: what the sender sends to the receiver is late */
 };
 
 /* --- events --- */
@@ -124,7 +127,7 @@ enum zab_event_kind {
     ZAB_NAMED = 10,        /* an entry naming this replica's incarnation is committed and applied: it may vote */
     ZAB_PURGED = 11,       /* zxid: the log begins after it now; peers behind it need a snapshot. (A peer being fed from
                               there: the caller resets its link) */
-    ZAB_HEARD = 12,        /* peer: something else came from it (a chunk of a snapshot): it is alive and gets on */
+    ZAB_HEARD = 12,        /* peer: something else came from it (a piece of bulk data): it is alive and gets on */
 };
 
 struct zab_event {
@@ -251,6 +254,18 @@ void zab_stamped(struct zab *zab, int64_t stamp_ns, uint64_t running_ns);
  * nothing if the peer is not to be fed any more.) */
 void zab_snapshot_begun(struct zab *zab, uint32_t peer, uint64_t zxid, struct zab_update *update);
 
+/* --- slow disks and links (slowness.c). The caller measures them --- */
+
+/* `is_slower`: the disk has been much slower than those of a quorum for a while. */
+void zab_set_disk(struct zab *zab, uint32_t sync_ms, bool is_slower);
+void zab_set_slow_link(struct zab *zab, uint32_t id, bool is_slow);
+/* Returns the time in which the fastest quorum syncs. */
+uint32_t zab_quorum_sync_ms(const struct zab *zab);
+/* Returns for how long a peer may stand still because of its disk. */
+uint64_t zab_disk_patience_ms(const struct zab *zab);
+/* Returns whether this replica has lately resigned because of its links. */
+bool zab_had_slow_links(const struct zab *zab);
+
 /* --- what it knows --- */
 
 enum zab_role zab_role(const struct zab *zab);
@@ -260,7 +275,8 @@ uint32_t zab_epoch(const struct zab *zab);  /* of the term; LOOKING: the current
 uint64_t zab_last(const struct zab *zab);   /* appended */
 uint64_t zab_durable(const struct zab *zab);
 uint64_t zab_committed(const struct zab *zab); /* ≤ durable: what ZAB_COMMITTED named */
-/* Of the leader: no replica has applied more than this. It may be ahead of zab_committed (early.c). */
+/* Of the leader: no replica has applied more than this. It may be ahead of zab_committed (early.c). Of a follower: the
+ * leader's commit point, as far as it is known. */
 uint64_t zab_shown(const struct zab *zab);
 bool zab_voter(const struct zab *zab);
 bool zab_listed(const struct zab *zab); /* the list of voters has this replica, with its data directory */
@@ -274,6 +290,7 @@ struct zab_peer_status {
     bool linked, following, synchronised, voter;
     bool listed;      /* the list of voters has it */
     bool current;     /* `voter` is what it has said lately, and since this replica last lost its leader */
+    bool slow_link;   /* what it sends to this leader is late */
     uint64_t durable; /* as it last said */
 };
 /* How many entries of this replica's history come after zxid; -1: it does not reach back so far. */

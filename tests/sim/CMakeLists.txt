@@ -41,13 +41,15 @@ add_test(NAME sim.seeds COMMAND sim --seeds 1:40)
 add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
 # With this seed, a new worker fetches an open file of a large directory.
 add_test(NAME sim.open_file_cost COMMAND sim --seed 1798619823356)
-set_tests_properties(sim.seeds sim.uncommitted_digest sim.open_file_cost
+add_test(NAME sim.slow COMMAND sim --slow --count 32)
+set_tests_properties(sim.seeds sim.slow sim.uncommitted_digest sim.open_file_cost
     PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 add_dependencies(fast sim)
 add_test(NAME sim.fresh COMMAND sim --count 5000)
-set_tests_properties(sim.fresh PROPERTIES LABELS "sim;soak" TIMEOUT 3600 ENVIRONMENT "${sanitizer_environment}")
+add_test(NAME sim.fresh_slow COMMAND sim --slow --count 2000)
+set_tests_properties(sim.fresh sim.fresh_slow PROPERTIES LABELS "sim;soak" TIMEOUT 3600 ENVIRONMENT "${sanitizer_environment}")
 
 if(PACT_SANITIZE OR NOT PACT_PLANTED)
   return() # planted bugs tell a sanitizer nothing

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/carrier.h"
 #include "tests/sim/check.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/faults.h"
@@ -14,6 +15,7 @@
 #include "tests/sim/mount.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
+#include "tests/sim/slow.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/zk.h"
 
@@ -50,7 +52,7 @@ uint64_t spread(struct cluster *cluster, uint64_t mean)
 
 uint64_t cluster_pause_us(struct cluster *cluster, uint64_t from_ms, uint64_t to_ms)
 {
-    return pick_between(cluster, from_ms, to_ms) * MS * (cluster->options.regions ? 10 : 1);
+    return pick_between(cluster, from_ms, to_ms) * MS * (cluster->options.regions ? 10 : cluster->options.slow ? 4 : 1);
 }
 
 /* --- the trace --- */
@@ -250,12 +252,22 @@ static void build(struct cluster *cluster, const struct cluster_options *options
                                               .phase_ms = (uint32_t)pick_between(cluster, 300, 2000)};
     if (!options->calm && chance(cluster, 150))
         cluster->counter_last = (uint32_t)pick_between(cluster, 3, 200);
+    if (options->slow) {
+        cluster->options = (struct cluster_options){.slow = options->slow,
+                                                    .calm = true,
+                                                    .trace = options->trace,
+                                                    .snapshot_every = (uint32_t)pick_between(cluster, 300, 2000)};
+        cluster->large_files = cluster->has_drafts = false;
+        cluster->timing = (struct zab_timing){0};
+        cluster->counter_last = 0;
+        cluster->carriers = carriers_new();
+    }
     cluster->arena = arena_new();
     cluster->network = network_new(cluster);
     cluster->check = check_new(cluster);
     cluster->tree = tree_work_new();
     cluster->drafts = drafts_new();
-    cluster->files = options->files ? files_new(cluster) : NULL;
+    cluster->files = cluster->options.files ? files_new(cluster) : NULL;
     for (unsigned i = 0; i < cluster->server_count; i++)
         cluster->servers[i] = server_new(cluster, i);
     for (unsigned i = 0; i < cluster->mount_count; i++)
@@ -281,6 +293,7 @@ static void take_down(struct cluster *cluster)
     drafts_free(cluster->drafts);
     files_free(cluster->files);
     check_free(cluster->check);
+    carriers_free(cluster->carriers);
     network_free(cluster->network);
     arena_free(cluster->arena);
     buffer_free(&cluster->encoded);
@@ -302,6 +315,8 @@ void cluster_run(const struct cluster_options *options, struct outcome *outcome)
     build(&cluster, options, outcome);
     if (options->script)
         options->script(&cluster);
+    else if (options->slow)
+        slow_run(&cluster);
     else
         cluster_pass(&cluster, options->duration_ms);
     if (!outcome->failed && !options->script)

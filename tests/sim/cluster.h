@@ -16,6 +16,7 @@
  *   files/      programs that use open files, and the rules of writing (files.h)
  *   zk.c        ZooKeeper's clients, who change replicas with requests under way
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
+ *   slow.c      disks and links that stay slow; carrier.c: the real links of those runs
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
  * The same seed gives the same run: no address, no real clock, no other chance enters. */
 #ifndef PACT_SIM_CLUSTER_H
@@ -40,6 +41,9 @@ enum {
 
 struct cluster;
 
+/* What becomes slow in a run (slow.h). */
+enum slow_scene { SLOW_NOTHING, SLOW_MINORITY, SLOW_DISKS, SLOW_MEMBER, SLOW_MOUNT, SLOW_LINKS };
+
 struct cluster_options {
     uint64_t seed;
     unsigned servers;        /* 0: 3, 5 or 7, as the seed says */
@@ -53,6 +57,7 @@ struct cluster_options {
     bool small_disks;        /* the replicas keep all history, on disks that it soon fills */
     bool files;              /* programs use open files on the mounts that may write to the root */
     bool regions;            /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
+    enum slow_scene slow;    /* It takes the place of all other faults, and decides the duration. */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
@@ -132,6 +137,7 @@ struct cluster {
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */
     uint64_t tree_bytes;      /* With small disks: the size of a snapshot of the largest tree so far. */
     struct network *network;
+    struct carriers *carriers; /* NULL without options.slow */
     struct server *servers[SERVERS_MAX];
     struct mount *mounts[MOUNTS_MAX];
     struct zk_clients *zk;

@@ -27,6 +27,7 @@ static const char usage[] =
     "  --small-disks   history soon fills the disks, and some are too small for the tree; a third of all seeds have "
     "this\n"
     "  --regions       the replicas are 160 ms apart, and lose 1 % of their packets\n"
+    "  --slow          disks or links become slow and stay so, in place of all other faults\n"
     "  --no-files      no program uses open files\n"
     "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
     "  --duration MS\n"
@@ -36,7 +37,7 @@ static const char usage[] =
 struct run {
     struct cluster_options options;
     uint64_t from, count;
-    bool single, liveness;
+    bool single, liveness, slow;
     unsigned jobs;
 };
 
@@ -84,7 +85,9 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
     struct cluster_options options = run->options;
     struct outcome outcome;
     options.seed = current_seed = seed;
-    options.liveness = run->liveness || (!run->single && seed % 5 == 0);
+    if (run->slow) /* The slow minority has the most forms, and gets half of the seeds. */
+        options.slow = seed % 2 ? SLOW_MINORITY : (enum slow_scene)(SLOW_DISKS + seed / 2 % 4);
+    options.liveness = run->liveness || (!run->single && !run->slow && seed % 5 == 0);
     options.small_disks |= mix(seed) % 3 == 0 && !options.large_files && !options.calm;
     if (options.duration_ms == 0)
         options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
@@ -186,6 +189,9 @@ static bool parse_option(struct run *run, int option)
     case 'R':
         run->options.regions = true;
         return true;
+    case 'w':
+        run->slow = true;
+        return true;
     case 'n':
         run->options.files = false;
         return true;
@@ -206,25 +212,16 @@ static bool parse_option(struct run *run, int option)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},
-        {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},
-        {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},
-        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},
-        {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},
-        {"regions", no_argument, NULL, 'R'},
-        {"no-files", no_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},
-        {"small-disks", no_argument, NULL, 'D'},
-        {"count", required_argument, NULL, 'C'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
+        {"slow", no_argument, NULL, 'w'},           {"no-files", no_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},          {"small-disks", no_argument, NULL, 'D'},
+        {"count", required_argument, NULL, 'C'},    {NULL, 0, NULL, 0},
     };
     struct run run = {.options.files = true, .jobs = 1};
     int option;

@@ -192,7 +192,9 @@ static void start_client(struct mount *mount)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
     options.op_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
     options.grace_ms = options.op_timeout_ms % 2 ? 3 * options.op_timeout_ms : 0;
-    if (cluster->options.regions) {
+    if (cluster->options.slow)
+        options.grace_ms = 0;
+    if (cluster->options.regions || cluster->options.slow) {
         options.session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS;
         options.op_timeout_ms = DEFAULT_OP_TIMEOUT_MS;
     }
@@ -274,8 +276,8 @@ static void run(struct process *process)
 static void choose_kind(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
-    mount->has_programs =
-        mount->index < 2 || cluster->options.grants || cluster->options.regions || chance(cluster, 350);
+    mount->has_programs = mount->index < 2 || cluster->options.grants || cluster->options.regions ||
+                          cluster->options.slow || chance(cluster, 350);
     if (cluster->files && mount->index == 2 && !cluster->options.grants) {
         mount->has_programs = false;
         return;

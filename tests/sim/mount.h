@@ -84,6 +84,8 @@ void holds_idle(struct mount *mount); /* from client_events.idle */
 /* --- workload.c --- */
 
 void work_begin(struct mount *mount);
+/* Sets the times of a znode back to long ago: its TTL begins anew. */
+void work_touch(struct mount *mount, const char *name);
 uint64_t work_key_id(const struct mount *mount, unsigned key); /* of its znode; 0: there is none */
 bool work_has_room(const struct mount *mount);                 /* for one more request */
 void work_forget(struct mount *mount);                         /* what it waits for will never be known */

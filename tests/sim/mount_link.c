@@ -4,11 +4,22 @@
 
 #include "proto/base/memory.h"
 #include "replica/net/port.h"
+#include "tests/sim/carrier.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/view.h"
+#include "tests/sim/wrap.h"
+
+WRAP(link_send_more);
+WRAP(link_send);
+WRAP(link_send_urgent);
+WRAP(link_state);
+WRAP(link_received);
+WRAP(link_trip_ms);
+WRAP(link_load);
+WRAP(link_queued_bytes);
 
 enum { REDIAL_MS = 100 };
 
@@ -119,19 +130,19 @@ static int transmit(const struct link *link, const void *message, size_t len, bo
     return link->up ? ERR_OK : ERR_UNREACHABLE;
 }
 
-int link_send_more(struct link *link, const void *message, size_t len)
+int __wrap_link_send_more(struct link *link, const void *message, size_t len)
 {
     return transmit(link, message, len, false);
 }
 
-int link_send(struct link *link, const void *message, size_t len, uint64_t now_ms)
+int __wrap_link_send(struct link *link, const void *message, size_t len, uint64_t now_ms)
 {
     (void)now_ms;
     return transmit(link, message, len, false);
 }
 
 /* Only heartbeats are urgent. */
-int link_send_urgent(struct link *link, const void *message, size_t len, uint64_t now_ms)
+int __wrap_link_send_urgent(struct link *link, const void *message, size_t len, uint64_t now_ms)
 {
     struct mount *mount = link->mount;
     (void)now_ms;
@@ -143,19 +154,30 @@ int link_send_urgent(struct link *link, const void *message, size_t len, uint64_
     return code;
 }
 
-enum link_state link_state(const struct link *link)
+enum link_state __wrap_link_state(const struct link *link)
 {
     return link->up ? LINK_UP : LINK_OPENING;
 }
 
-/* The network ends a silent link by itself, so one that is up counts as pinged all the time. */
-uint64_t link_received(const struct link *link)
+/* Without a carrier, the network ends a silent link by itself, so one that is up counts as pinged all the time. */
+uint64_t __wrap_link_received(const struct link *link)
 {
-    return link->mount->cluster->now_us;
+    const struct link *real = carrier_link(link->mount->cluster, link->mount->process.end, link->server);
+    return real ? __real_link_received(real) : link->mount->cluster->now_us;
+}
+
+size_t __wrap_link_queued_bytes(const struct link *link)
+{
+    return carrier_queued_bytes(link->mount->cluster, link->mount->process.end, link->server);
+}
+
+struct link_load __wrap_link_load(const struct link *link)
+{
+    return carrier_load(link->mount->cluster, link->mount->process.end, link->server);
 }
 
 /* All replicas count as equally near. */
-uint64_t link_trip_ms(const struct link *link)
+uint64_t __wrap_link_trip_ms(const struct link *link)
 {
     (void)link;
     return 0;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/base/number.h"
+#include "tests/sim/carrier.h"
 
 enum { LOSS_NOTICED_MS = 500 }; /* The next heartbeat or ping shows that a frame was lost. */
 
@@ -22,6 +23,7 @@ struct side {
 
 struct way {
     bool cut;
+    uint64_t rate; /* bytes a second; 0: no limit */
     uint64_t clogged_until_us, last_arrival_us;
     uint64_t resent_us; /* A segment that TCP has sent again arrives then, and nothing overtakes it. */
 };
@@ -61,7 +63,7 @@ struct network *network_new(struct cluster *cluster)
     network->config = (struct network_config){.delay_us = pick_between(cluster, 50, 1500),
                                               .jitter_us = pick_between(cluster, 20, 3 * MS),
                                               .silence_us = pick_between(cluster, 200, 800) * MS};
-    if (cluster->options.regions)
+    if (cluster->options.regions || cluster->options.slow)
         network->config.silence_us = LINK_SILENCE_MS * MS;
     return network;
 }
@@ -138,13 +140,14 @@ static void add(struct cluster *cluster, void (*run)(struct cluster *, struct ev
 static void leave(struct cluster *cluster, unsigned end, unsigned other, uint32_t link)
 {
     if (!way_of(cluster, end, other)->cut && end_alive(cluster, end))
-        add(cluster, run_reset, other, end, link, delay(cluster));
+        add(cluster, run_reset, other, end, link,
+            cluster->carriers ? arrival(cluster, end, other) - cluster->now_us : delay(cluster));
     add(cluster, run_check, other, end, link, cluster->network->config.silence_us);
     if (end < SERVERS_MAX && other < SERVERS_MAX)
         dial_later(cluster, end, other, REDIAL_US / 4);
 }
 
-static void go_down(struct cluster *cluster, unsigned end, unsigned other)
+void network_lose(struct cluster *cluster, unsigned end, unsigned other)
 {
     struct side *side = side_of(cluster, end, other);
     uint32_t link = side->link;
@@ -156,13 +159,13 @@ static void go_down(struct cluster *cluster, unsigned end, unsigned other)
 static void run_reset(struct cluster *cluster, struct event *event)
 {
     if (end_alive(cluster, event->end) && side_of(cluster, event->end, event->other)->link == event->tag)
-        go_down(cluster, event->end, event->other);
+        network_lose(cluster, event->end, event->other);
 }
 
 static bool hears(const struct cluster *cluster, unsigned end, unsigned other)
 {
     uint64_t until_us;
-    return end_alive(cluster, other) && !end_stalled(cluster, other, &until_us) &&
+    return end_alive(cluster, other) && (cluster->carriers || !end_stalled(cluster, other, &until_us)) &&
            side_of(cluster, other, end)->link == side_of(cluster, end, other)->link &&
            !way_of(cluster, other, end)->cut;
 }
@@ -180,7 +183,7 @@ static void run_check(struct cluster *cluster, struct event *event)
 {
     if (end_alive(cluster, event->end) && side_of(cluster, event->end, event->other)->link == event->tag &&
         event->tag != 0 && !hears(cluster, event->end, event->other))
-        go_down(cluster, event->end, event->other);
+        network_lose(cluster, event->end, event->other);
 }
 
 static void check_later(struct cluster *cluster, unsigned end, unsigned other)
@@ -223,6 +226,10 @@ static bool reachable(const struct cluster *cluster, unsigned end, unsigned othe
 static void open_link(struct cluster *cluster, unsigned end, unsigned other)
 {
     uint32_t link = ++wire_of(cluster, end, other)->links;
+    if (cluster->carriers) { /* The queues have ended with the old connection. */
+        way_of(cluster, end, other)->last_arrival_us = way_of(cluster, other, end)->last_arrival_us = 0;
+        carrier_open(cluster, end, other, link);
+    }
     uint64_t at_us = arrival(cluster, end, other); /* before anything that is said on the link */
     come_up(cluster, end, other, link);
     add(cluster, run_confirm, other, end, link, at_us - cluster->now_us);
@@ -302,6 +309,11 @@ bool network_up(const struct cluster *cluster, unsigned end, unsigned other)
     return side_of(cluster, end, other)->link != 0;
 }
 
+uint32_t network_link(const struct cluster *cluster, unsigned end, unsigned other)
+{
+    return side_of(cluster, end, other)->link;
+}
+
 void network_drop(struct cluster *cluster, unsigned end, unsigned other)
 {
     struct side *side = side_of(cluster, end, other);
@@ -334,6 +346,23 @@ static void drop_packet(void *load)
     packet_unref(load);
 }
 
+void network_hand_over(struct cluster *cluster, unsigned end, unsigned other, struct packet *packet)
+{
+    if (end < SERVERS_MAX)
+        server_receive(cluster, end, other, packet);
+    else
+        mount_receive(cluster, end - SERVERS_MAX, other, packet);
+}
+
+void network_carry(struct cluster *cluster, struct event event, struct packet *packet, size_t bytes)
+{
+    struct way *way = way_of(cluster, event.other, event.end);
+    way->last_arrival_us = arrival(cluster, event.other, event.end) + (way->rate ? bytes * 1000000 / way->rate : 0);
+    event.load = packet;
+    event.drop = drop_packet;
+    event_add(cluster, event, way->last_arrival_us - cluster->now_us);
+}
+
 /* By the number in the frame: a duplicate, a gap, or the next. */
 static void run_deliver(struct cluster *cluster, struct event *event)
 {
@@ -343,15 +372,12 @@ static void run_deliver(struct cluster *cluster, struct event *event)
     if (!end_alive(cluster, event->end) || side->link != link || (number <= side->received && !packet->urgent))
         return;
     if (number != side->received + 1 && !packet->urgent) {
-        go_down(cluster, event->end, event->other);
+        network_lose(cluster, event->end, event->other);
         return;
     }
     if (!packet->urgent)
         side->received = number;
-    if (event->end < SERVERS_MAX)
-        server_receive(cluster, event->end, event->other, event->load);
-    else
-        mount_receive(cluster, event->end - SERVERS_MAX, event->other, event->load);
+    network_hand_over(cluster, event->end, event->other, event->load);
 }
 
 /* A packet that was lost, and after which none came: the link's own pings carry the number of the last one sent. */
@@ -360,14 +386,16 @@ static void run_lost(struct cluster *cluster, struct event *event)
     const struct side *side = side_of(cluster, event->end, event->other);
     uint32_t link = (uint32_t)(event->tag >> 32), number = (uint32_t)event->tag;
     if (end_alive(cluster, event->end) && side->link == link && side->received < number)
-        go_down(cluster, event->end, event->other);
+        network_lose(cluster, event->end, event->other);
 }
 
 void network_send(struct cluster *cluster, unsigned from, unsigned to, struct packet *packet)
 {
     struct side *side = side_of(cluster, from, to);
     const struct network_config *config = &cluster->network->config;
-    if (side->link == 0) {
+    if (cluster->carriers)
+        carrier_send(cluster, from, to, packet);
+    if (side->link == 0 || cluster->carriers) {
         packet_unref(packet);
         return;
     }
@@ -413,4 +441,9 @@ bool network_is_cut(const struct cluster *cluster, unsigned from, unsigned to)
 void network_clog(struct cluster *cluster, unsigned from, unsigned to, uint64_t for_us)
 {
     way_of(cluster, from, to)->clogged_until_us = cluster->now_us + for_us;
+}
+
+void network_narrow(struct cluster *cluster, unsigned from, unsigned to, uint64_t rate)
+{
+    way_of(cluster, from, to)->rate = rate;
 }

@@ -60,16 +60,27 @@ void network_end_lives(struct cluster *cluster, unsigned end);
 /* From that moment on nobody hears from a stalled end. */
 void network_end_stalls(struct cluster *cluster, unsigned end);
 
+/* --- for carrier.c --- */
+
+uint32_t network_link(const struct cluster *cluster, unsigned end, unsigned other); /* its number; 0: it is down */
+/* Lets the event happen, with the packet as its load, when so many bytes have come from event.other to event.end. */
+void network_carry(struct cluster *cluster, struct event event, struct packet *packet, size_t bytes);
+void network_hand_over(struct cluster *cluster, unsigned end, unsigned other, struct packet *packet);
+void network_lose(struct cluster *cluster, unsigned end, unsigned other); /* This end finds the link down. */
+
 /* --- faults --- */
 
 void network_cut(struct cluster *cluster, unsigned from, unsigned to, bool cut); /* one way */
 void network_clog(struct cluster *cluster, unsigned from, unsigned to, uint64_t for_us);
+/* Limits a way to so many bytes a second. What is sent faster waits in a queue. */
+void network_narrow(struct cluster *cluster, unsigned from, unsigned to, uint64_t rate);
 bool network_is_cut(const struct cluster *cluster, unsigned from, unsigned to);
 
 /* --- what the network calls: server_links.c, mount_link.c --- */
 
 void server_link(struct cluster *cluster, unsigned server, unsigned other, bool up);
 void server_receive(struct cluster *cluster, unsigned server, unsigned other, struct packet *packet);
+void server_hears(struct cluster *cluster, unsigned server); /* A frame has come, perhaps without a message. */
 void mount_link(struct cluster *cluster, unsigned mount, unsigned server, bool up);
 void mount_receive(struct cluster *cluster, unsigned mount, unsigned server, struct packet *packet);
 bool server_accepts(const struct cluster *cluster, unsigned server, unsigned other); /* a link from that end */

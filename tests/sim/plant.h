@@ -39,6 +39,8 @@ enum sim_bug {
     SIM_CONTENT_NOT_WITHHELD,     /* a file is sent whole to a user who may not read it */
     SIM_ALWAYS_WHOLE,             /* each change of a file sends all its content */
     SIM_PART_LOST,                /* the second part of a draft arrives as zeros */
+    SIM_HEARTBEATS_WAIT,          /* heartbeats wait behind bulk data */
+    SIM_LAG_NOT_TOLD,             /* a mount does not learn that it is behind */
 };
 extern enum sim_bug sim_planted;
 #define PLANTED(name) (sim_planted == SIM_##name)

@@ -14,5 +14,9 @@ enum learner_verdict __wrap_learner_message(struct learner *learner, uint64_t no
     const enum learner_verdict verdict = __real_learner_message(learner, now_ms, message, output);
     if (PLANTED(RENEWED_ON_ACK) && message->kind == MESSAGE_HEARTBEAT_ACK)
         learner->renewed_ms = learner->now_ms;
+    if (PLANTED(LAG_NOT_TOLD)) {
+        learner->replica_lags = false;
+        learner->behind = lag_new(now_ms);
+    }
     return verdict;
 }

@@ -50,6 +50,8 @@ static int unlink_file(void *self, const char *name)
 static int sync_directory(void *self)
 {
     struct server *server = server_running();
+    if (server->cluster->options.slow && !server->in_worker)
+        process_block(&server->process, server->slow_us);
     return server_has_effect(server) ? server->interface.sync_directory(self) : -EIO;
 }
 
@@ -112,7 +114,7 @@ int __wrap_store_open(const struct disk *disk, const struct store_options *optio
 {
     struct store_options small = *options;
     small.helper = false;
-    small.segment_bytes = SEGMENT_BYTES;
+    small.segment_bytes = server_running()->cluster->options.slow ? 5 * MIB / 4 : SEGMENT_BYTES;
     small.snapshots_kept = 1 + server_running()->index % 2;
     return __real_store_open(disk, &small, store, text, text_len);
 }

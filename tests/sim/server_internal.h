@@ -28,6 +28,11 @@ struct loop_timer {
     uint64_t due_ms, repeat_ms;
 };
 
+struct loop_work {
+    uv_work_t *request; /* NULL: this worker thread is idle */
+    uint64_t done_us;
+};
+
 struct loop {
     struct loop_timer timers[LOOP_TIMERS];
     uv_idle_t *idle;
@@ -35,8 +40,7 @@ struct loop {
     uv_poll_t *poll;
     uv_poll_cb run_poll;
     uint64_t readable_us; /* when a link has something for the replica; UINT64_MAX: none has */
-    uv_work_t *work;      /* NULL: the worker thread is idle */
-    uint64_t worked_us;   /* when the work is done */
+    struct loop_work snapshot, sync;
 };
 
 /* A role that Zab has given the replica, with the zxids of that moment. */

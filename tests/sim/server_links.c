@@ -1,5 +1,5 @@
 /* Replaces replica/net/port.c and mesh.c: a replica's ends of the simulated network's links. Messages are the encoded
- * ones of the product, but they are not cut into frames or encrypted. */
+ * ones of the product, but only carrier.c cuts them into frames. */
 #include "replica/runtime/mounts/views.h"
 #include "tests/sim/server_internal.h"
 
@@ -10,6 +10,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/net/introduction.h"
+#include "tests/sim/carrier.h"
 #include "tests/sim/mount.h"
 
 struct peer {
@@ -147,6 +148,8 @@ int peer_send_urgent(struct peer *peer, const void *message, size_t len, uint64_
 size_t peer_queued_bytes(const struct peer *peer)
 {
     struct server *server = peer->port->server;
+    if (server->cluster->carriers)
+        return carrier_queued_bytes(server->cluster, server->index, SERVERS_MAX + peer->mount);
     if (peer->drained_us <= server->cluster->now_us)
         return 0;
     if (peer->queued >= VIEWS_PIECES_AHEAD_BYTES)
@@ -206,13 +209,19 @@ void port_set_keys(struct port *port, const struct link_keys *keys, uint64_t now
 
 /* --- the mesh --- */
 
+static unsigned machine_of(const struct mesh *mesh, uint32_t peer)
+{
+    unsigned machine = 0;
+    while (machine < SERVERS_MAX && mesh->links[machine].id != peer)
+        machine++;
+    return machine;
+}
+
 /* Returns NULL if the member's address is taken by another member, so that no link to it comes up. */
 static struct mesh_link *link_to(struct mesh *mesh, uint32_t peer)
 {
-    for (unsigned i = 0; i < SERVERS_MAX; i++)
-        if (mesh->links[i].id == peer)
-            return &mesh->links[i];
-    return NULL;
+    const unsigned machine = machine_of(mesh, peer);
+    return machine < SERVERS_MAX ? &mesh->links[machine] : NULL;
 }
 
 int mesh_add(struct mesh *mesh, const struct mesh_peer *peer, char *text, size_t text_len)
@@ -357,9 +366,23 @@ void mesh_flush(struct mesh *mesh, uint64_t now_ms)
 
 size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer)
 {
-    (void)mesh;
-    (void)peer;
-    return 0;
+    return carrier_queued_bytes(mesh->server->cluster, mesh->server->index, machine_of(mesh, peer));
+}
+
+struct link_load mesh_load(const struct mesh *mesh, uint32_t peer)
+{
+    if (!mesh->server->cluster->carriers)
+        return (struct link_load){0};
+    return carrier_load(mesh->server->cluster, mesh->server->index, machine_of(mesh, peer));
+}
+
+void mesh_set_patience(struct mesh *mesh, uint64_t patience_ms)
+{
+    for (unsigned i = 0; i < SERVERS_MAX; i++) {
+        struct link *link = carrier_link(mesh->server->cluster, mesh->server->index, i);
+        if (link)
+            link_set_patience(link, patience_ms);
+    }
 }
 
 void introduction_listen(struct mesh *mesh, introduction_heard *heard)
@@ -442,4 +465,9 @@ void server_receive(struct cluster *cluster, unsigned server, unsigned other, st
     else
         mail_add(&here->mesh->box, MAIL_MESSAGE, &here->mesh->links[other], packet);
     loop_readable(here, 0);
+}
+
+void server_hears(struct cluster *cluster, unsigned server)
+{
+    loop_readable(cluster->servers[server], 0);
 }

@@ -11,10 +11,18 @@ enum { IDLE_US = 20 };
 
 /* --- running --- */
 
-static void finish_work(struct server *server)
+/* Returns the work that ends first, or NULL. */
+static struct loop_work *first_work(struct loop *loop)
 {
-    uv_work_t *work = server->loop.work;
-    server->loop.work = NULL;
+    if (loop->sync.request && (!loop->snapshot.request || loop->sync.done_us <= loop->snapshot.done_us))
+        return &loop->sync;
+    return loop->snapshot.request ? &loop->snapshot : NULL;
+}
+
+static void finish_work(struct server *server, struct loop_work *worker)
+{
+    uv_work_t *work = worker->request;
+    worker->request = NULL;
     server->in_worker = true;
     work->work_cb(work);
     server->in_worker = false;
@@ -43,7 +51,8 @@ static void plan(struct server *server)
     struct loop *loop = &server->loop;
     const struct loop_timer *timer = first_timer(loop);
     const uint64_t now_us = server->cluster->now_us, clock_us = clock_ns() / 1000;
-    uint64_t at_us = number_min(loop->readable_us, loop->work ? loop->worked_us : UINT64_MAX);
+    const struct loop_work *work = first_work(loop);
+    uint64_t at_us = number_min(loop->readable_us, work ? work->done_us : UINT64_MAX);
     if (loop->run_idle)
         at_us = number_min(at_us, now_us + IDLE_US);
     if (timer) {
@@ -61,8 +70,9 @@ void loop_run(struct server *server)
     struct loop *loop = &server->loop;
     struct loop_timer *timer = first_timer(loop);
     const bool readable = loop->readable_us <= server->cluster->now_us;
-    if (loop->work && loop->worked_us <= server->cluster->now_us) {
-        finish_work(server);
+    struct loop_work *work = first_work(loop);
+    if (work && work->done_us <= server->cluster->now_us) {
+        finish_work(server, work);
     } else if (timer && timer->due_ms <= clock_ms()) {
         run_timer(timer);
     } else if (readable) {
@@ -100,16 +110,21 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
     struct server *server = server_running();
     (void)loop;
     (void)mode;
-    if (server->loop.work)
-        finish_work(server);
+    for (struct loop_work *work; (work = first_work(&server->loop));)
+        finish_work(server, work);
     return 0;
 }
 
 /* The runtime waits at a semaphore only for the worker. */
 void uv_sem_wait(uv_sem_t *semaphore)
 {
-    (void)semaphore;
-    finish_work(server_running());
+    struct server *server = server_running();
+    struct loop *loop = &server->loop;
+    const bool is_sync = semaphore == &server->replica->log_sync.done;
+    const uint64_t now_us = number_max(server->cluster->now_us, server->process.blocked_us);
+    if (is_sync && !server->dead && loop->sync.done_us > now_us)
+        process_block(&server->process, loop->sync.done_us - now_us);
+    finish_work(server, is_sync ? &loop->sync : &loop->snapshot);
 }
 
 void uv_stop(uv_loop_t *loop)
@@ -127,11 +142,14 @@ int uv_queue_work(uv_loop_t *loop, uv_work_t *req, uv_work_cb work_cb, uv_after_
 {
     struct server *server = server_running();
     (void)loop;
-    assert(!server->loop.work);
+    const bool is_sync = req == &server->replica->log_sync.work;
+    struct loop_work *work = is_sync ? &server->loop.sync : &server->loop.snapshot;
+    assert(!work->request);
     req->work_cb = work_cb;
     req->after_work_cb = after_work_cb;
-    server->loop.work = req;
-    server->loop.worked_us = server->cluster->now_us + server->slow_us + pick(server->cluster, 30 * MS);
+    work->request = req;
+    work->done_us = number_max(server->cluster->now_us, server->process.blocked_us) + server->slow_us +
+                    (is_sync ? server->sync_us : pick(server->cluster, 30 * MS));
     return 0;
 }
 

@@ -123,8 +123,7 @@ bool work_has_room(const struct mount *mount)
 
 /* --- what has a TTL --- */
 
-/* Sets the times of a znode back to long ago: its TTL begins anew. */
-static void touch(struct mount *mount, const char *name)
+void work_touch(struct mount *mount, const char *name)
 {
     struct op op = {.type = DO_TOUCH, .value = check_next_uid(mount->cluster)};
     struct request request = {.kind = OP_SET_ATTR};
@@ -135,7 +134,7 @@ static void touch(struct mount *mount, const char *name)
 
 static void run_touch(struct cluster *cluster, struct event *event)
 {
-    touch(cluster->mounts[event->end - SERVERS_MAX], event->load);
+    work_touch(cluster->mounts[event->end - SERVERS_MAX], event->load);
 }
 
 /* At some time, or just when it is due. */

@@ -39,6 +39,9 @@ void sample_zab(struct peer_sample *sample, enum zab_message_kind kind, struct z
         .count = (uint32_t)random_number(sample),
         .sent_ms = random_number(sample),
         .echo_ms = random_number(sample),
+        .sync_ms = (uint32_t)random_number(sample),
+        .stands_back = random_number(sample) % 2,
+        .slow_link = random_number(sample) % 2,
     };
 }
 
@@ -153,6 +156,7 @@ static void print_zab(FILE *to, const struct zab_message *zab)
     fprintf(to, " vote %u %u %" PRIu64 " %d %d", zab->vote.leader, zab->vote.epoch, zab->vote.zxid, zab->fresh,
             zab->sync);
     fprintf(to, " at %" PRIu64 " %" PRIu64, zab->sent_ms, zab->echo_ms);
+    fprintf(to, " slow %" PRIu32 " %d %d", zab->sync_ms, zab->stands_back, zab->slow_link);
     fprintf(to, " of %" PRIu64 " %" PRIu64 " %" PRIu64 " %u\n", zab->previous, zab->first, zab->last, zab->count);
 }
 

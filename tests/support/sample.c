@@ -483,6 +483,7 @@ static void sample_status(struct sample *sample, struct message_status *to)
         member->id = small(sample);
         member->role = sample_bytes(sample, LIMIT_TEXT_BYTES);
         member->tree_room_bytes = number(sample);
+        member->slow = (uint32_t)number(sample);
         member->address = sample_bytes(sample, LIMIT_TEXT_BYTES);
         member->zxid = number(sample);
         member->lag = (int64_t)number(sample);
@@ -564,7 +565,8 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
         break;
     case MESSAGE_HEARTBEAT:
     case MESSAGE_HEARTBEAT_ACK:
-        to->heartbeat = (struct message_heartbeat){number(sample), number(sample), coin(sample)};
+        to->heartbeat =
+            (struct message_heartbeat){number(sample), number(sample), coin(sample), number(sample), coin(sample)};
         break;
     case MESSAGE_SYNC:
     case MESSAGE_SYNCED:

@@ -415,6 +415,7 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].without_vote);
         PRINT(members[i].state_version_max);
         PRINT(members[i].tree_room_bytes);
+        PRINT(members[i].slow);
     }
 }
 
@@ -491,7 +492,8 @@ void sample_print_message(FILE *to, const struct message *from)
         PRINT(heartbeat.sent_ms);
         PRINT(heartbeat.applied);
         PRINT(heartbeat.refusing);
-        PRINT(heartbeat.refusing);
+        PRINT(heartbeat.commit);
+        PRINT(heartbeat.lags);
         break;
     case MESSAGE_SYNC:
     case MESSAGE_SYNCED:

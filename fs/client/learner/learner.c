@@ -22,6 +22,7 @@
  *  ATTACHING ATTACHED, the previous session   → RELEASING  DETACH (learner_previous.c)
  *  RELEASING DETACHED, and its tree loaded  → DOWN       drop the link, at once again: now for a session of our own
  *  ATTACHING, RELEASING  tick, no answer    → DOWN       drop the link, try elsewhere
+ *  ATTACHING HEARTBEAT_ACK                  ATTACHING    renew the session; wait on, unless the replica lags
  *  ATTACHING ATTACHED, acceptable           → ATTACHED   heartbeat; all from the first unanswered number on; syncs not
  *                                                        yet answered; what waits without a number
  *  ATTACHING ATTACHED, of another history   → DOWN       drop the link, try elsewhere
@@ -47,6 +48,7 @@ static void note_progress(struct learner *learner, struct learner_output *output
 {
     if (learner->phase == ATTACHED && learner->applied >= learner->commit)
         learner->ready = true;
+    lag_note(&learner->behind, learner->behind.goal_ms, learner->behind.goal, learner->applied);
     learner_complete_syncs(learner, output);
     learner_flush(learner, output);
 }
@@ -74,7 +76,9 @@ void learner_up(struct learner *learner, uint64_t now_ms, const uint8_t *nonce, 
     assert(learner->phase == DOWN);
     choose_nonce(learner, nonce, secret);
     learner->phase = ATTACHING;
-    learner->attach_ms = learner->now_ms;
+    learner->attach_ms = learner->heartbeat_ms = learner->now_ms;
+    learner->beats_early = !learner->settles && learner->previous.session == 0;
+    learner->late_ms = 0;
     struct message_attach *attach = &learner_add_send(output, MESSAGE_ATTACH)->attach;
     attach->state_version_min = STATE_VERSION_MIN;
     attach->state_version_max = STATE_VERSION;
@@ -107,7 +111,7 @@ void learner_down(struct learner *learner, uint64_t now_ms, struct learner_outpu
     if (learner->phase == CLOSED)
         return;
     learner->phase = DOWN;
-    learner->loading = learner->reads = false;
+    learner->loading = learner->reads = learner->replica_lags = false;
     learner->unheard = true;
     if (learner->state == CLIENT_CONNECTED)
         learner_set_state(learner, CLIENT_SUSPENDED, output);
@@ -136,8 +140,10 @@ static int judge_replica(const struct learner *learner, const struct message_att
 static void take_session(struct learner *learner, const struct message_attached *attached)
 {
     bool begins = learner->session == 0;
-    if (begins)
+    if (begins) {
         learner->renewed_ms = learner->nonce_ms;
+        learner->begun_ms = learner->now_ms;
+    }
     learner->session = attached->session;
     learner->timeout_ms = attached->timeout_ms;
     if (begins)
@@ -172,6 +178,7 @@ static void on_attached(struct learner *learner, const struct message_attached *
     if (learner->reads)
         return; /* nothing is sent that a leader would have to see */
     learner->judged = attached->judged;
+    learner->behind = (struct lag){attached->commit, learner->now_ms, learner->behind.reached_ms};
     take_session(learner, attached);
     if (learner->closing) {
         learner_add_send(output, MESSAGE_DETACH);
@@ -250,9 +257,6 @@ static enum learner_verdict on_attached_message(struct learner *learner, const s
                                                 struct learner_output *output)
 {
     switch (message->kind) {
-    case MESSAGE_HEARTBEAT_ACK:
-        learner_heartbeat_acked(learner, &message->heartbeat, output);
-        return LEARNER_NOTHING;
     case MESSAGE_SYNCED:
         learner_synced(learner, &message->sync, output);
         return LEARNER_NOTHING;
@@ -292,6 +296,10 @@ enum learner_verdict learner_message(struct learner *learner, uint64_t now_ms, c
         return LEARNER_NOTHING; /* left over from a link that was dropped */
     if (message->kind == MESSAGE_REFUSED) {
         on_refused(learner, &message->refused, output);
+        return LEARNER_NOTHING;
+    }
+    if (message->kind == MESSAGE_HEARTBEAT_ACK && learner_beats(learner)) {
+        learner_heartbeat_acked(learner, &message->heartbeat, output);
         return LEARNER_NOTHING;
     }
     if (learner->phase == ATTACHED)

@@ -5,6 +5,7 @@
 #include "fs/client/learner/learner.h"
 #include "fs/client/learner/learner_handover.h"
 #include "fs/client/learner/learner_requests.h"
+#include "proto/base/lag.h"
 
 enum phase { DOWN, ATTACHING, RELEASING, ATTACHED, CLOSED };
 
@@ -43,6 +44,7 @@ struct learner {
     uint32_t timeout_ms;
     uint64_t renewed_ms;                /* when the last acknowledged heartbeat was sent */
     uint64_t heartbeat_ms;              /* when the last heartbeat was sent */
+    uint64_t begun_ms;                  /* when the session became known here; earlier heartbeats were not its own */
     uint64_t nonce_ms;                  /* when the nonce was first sent; 0: there is none */
     uint8_t nonce[SESSION_NONCE_BYTES]; /* of the session, or of the one to be made */
     uint8_t secret[SESSION_SECRET_BYTES];
@@ -55,6 +57,10 @@ struct learner {
 
     bool unheard;      /* a sign of the leader is due … */
     uint64_t quiet_ms; /* … for so long */
+    uint64_t late_ms;  /* own running time since the last acknowledged heartbeat was sent, or since the link came up */
+    bool replica_lags; /* as the last acknowledgement on this link said */
+    struct lag behind; /* of `applied`, behind the commit points that the replicas have named */
+    bool beats_early;  /* Heartbeats are sent while ATTACH is unanswered. */
     uint32_t replica, leader;
     bool judged; /* as ATTACHED said */
 
@@ -114,6 +120,7 @@ void learner_pass_time(struct learner *learner, uint64_t now_ms);  /* first thin
 void learner_spend_time(struct learner *learner, uint64_t now_ms); /* … or this, after own work: that is no silence */
 void learner_beat(struct learner *learner, struct learner_output *output); /* sends a heartbeat that is due */
 uint64_t learner_expiry_ms(const struct learner *learner);                 /* until when the session is certain */
+bool learner_beats(const struct learner *learner); /* whether heartbeats are sent in this phase */
 void learner_send_heartbeat(struct learner *learner, struct learner_output *output);
 void learner_heartbeat_acked(struct learner *learner, const struct message_heartbeat *ack,
                              struct learner_output *output);

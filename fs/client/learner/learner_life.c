@@ -87,6 +87,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     learner->syncs_end = &learner->syncs;
     learner->state = CLIENT_CONNECTING;
     learner->now_ms = now_ms;
+    learner->behind = lag_new(now_ms);
     learner->unheard = true;
     return learner;
 }
@@ -129,7 +130,7 @@ void learner_info(const struct learner *learner, uint64_t now_ms, struct client_
     info->replica = learner->phase == ATTACHED ? learner->replica : 0;
     info->leader = learner->phase == ATTACHED ? learner->leader : 0;
     info->judged = learner->judged;
-    info->is_stale = learner->reads || learner_no_leader(learner);
+    info->is_stale = learner->reads || learner_no_leader(learner) || lag_ms(&learner->behind, now_ms) >= LIMIT_LAG_MS;
     info->in_flight = learner->requests.sent_count + learner->requests.unsent_count;
     memcpy(info->cluster, learner->cluster, CLUSTER_ID_BYTES);
 }

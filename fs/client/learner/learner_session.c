@@ -69,7 +69,7 @@ void learner_send_heartbeat(struct learner *learner, struct learner_output *outp
 static uint32_t heartbeat_every_ms(const struct learner *learner)
 {
     uint32_t every_ms = learner->timeout_ms / 8;
-    return learner->observer || every_ms > LEARNER_HEARTBEAT_MAX_MS ? LEARNER_HEARTBEAT_MAX_MS : every_ms;
+    return learner->session == 0 || every_ms > LEARNER_HEARTBEAT_MAX_MS ? LEARNER_HEARTBEAT_MAX_MS : every_ms;
 }
 
 void learner_heartbeat_acked(struct learner *learner, const struct message_heartbeat *ack,
@@ -77,9 +77,19 @@ void learner_heartbeat_acked(struct learner *learner, const struct message_heart
 {
     if (ack->sent_ms > learner->heartbeat_ms)
         return;
-    if (ack->sent_ms > learner->renewed_ms)
+    if (ack->sent_ms > learner->renewed_ms && ack->sent_ms >= learner->begun_ms)
         learner->renewed_ms = ack->sent_ms;
     handover_renewed(learner);
+    learner->late_ms = number_min(learner->late_ms, learner->now_ms - ack->sent_ms);
+    learner->replica_lags = ack->lags;
+    if (learner->phase == ATTACHING) {
+        if (!ack->lags && !ack->refusing) {
+            learner->attach_ms = number_max(learner->attach_ms, ack->sent_ms);
+            learner->quiet_ms = 0;
+        }
+        return;
+    }
+    lag_note(&learner->behind, ack->sent_ms, ack->commit, learner->applied);
     if (ack->refusing && learner->state == CLIENT_IN_DOUBT && learner->now_ms < learner_expiry_ms(learner))
         learner_set_state(learner, CLIENT_SUSPENDED, output);
     if (!ack->refusing) /* else it is as if there were no leader, but for the session */
@@ -116,7 +126,8 @@ void learner_pass_time(struct learner *learner, uint64_t now_ms)
     if (learner->reads)
         learner->read_ms = learner->now_ms;
     if (learner->unheard)
-        learner->quiet_ms += elapsed_ms < LEARNER_LATE_MS ? elapsed_ms : LEARNER_LATE_MS;
+        learner->quiet_ms += number_min(elapsed_ms, LEARNER_LATE_MS);
+    learner->late_ms += number_min(elapsed_ms, LEARNER_LATE_MS);
 }
 
 void learner_spend_time(struct learner *learner, uint64_t now_ms)
@@ -129,10 +140,24 @@ void learner_look(struct learner *learner, uint64_t now_ms)
     learner->looked_ms = now_ms;
 }
 
+bool learner_beats(const struct learner *learner)
+{
+    return learner->phase == ATTACHED ? !learner->reads : learner->phase == ATTACHING && learner->beats_early;
+}
+
+enum learner_service learner_service(const struct learner *learner)
+{
+    if (!learner_beats(learner) || learner->closing || (learner->phase == ATTACHED && !learner->ready))
+        return LEARNER_SERVED_WELL;
+    if (learner->replica_lags)
+        return LEARNER_REPLICA_LAGS;
+    return learner->phase == ATTACHED && learner->late_ms >= LEARNER_ANSWER_MS ? LEARNER_ANSWERS_LATE
+                                                                               : LEARNER_SERVED_WELL;
+}
+
 void learner_beat(struct learner *learner, struct learner_output *output)
 {
-    if (learner->phase != ATTACHED || learner->reads ||
-        learner->now_ms < learner->heartbeat_ms + heartbeat_every_ms(learner))
+    if (!learner_beats(learner) || learner->now_ms < learner->heartbeat_ms + heartbeat_every_ms(learner))
         return;
     learner_send_heartbeat(learner, output);
     learner_send_waiting(learner, output); /* where answers are slow, nothing is gathered for longer */
@@ -195,7 +220,7 @@ uint64_t learner_deadline(const struct learner *learner)
     if (learner->closing)
         deadline_ms = number_min(deadline_ms, learner->close_ms);
     deadline_ms = number_min(deadline_ms, answer_due_ms(learner));
-    if (learner->phase == ATTACHED && !learner->reads)
+    if (learner_beats(learner))
         deadline_ms = number_min(deadline_ms, learner->heartbeat_ms + heartbeat_every_ms(learner));
     return deadline_ms;
 }

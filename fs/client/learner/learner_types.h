@@ -61,7 +61,7 @@ struct client_info {
     int64_t remaining_ms; /* the time until this client considers its session expired */
     uint32_t replica, leader;
     bool judged;        /* the replicas may refuse what the kernel allows (message_attached) */
-    bool is_stale;      /* No leader confirms the tree, so it may lack changes. */
+    bool is_stale;      /* No leader confirms the tree, or the tree is behind for LIMIT_LAG_MS. */
     uint64_t in_flight; /* requests not yet answered */
     uint64_t names;     /* the number of names in this client's tree */
     uint64_t bytes;     /* the approximate memory of a view */

@@ -60,11 +60,22 @@ static void print_held(FILE *to, const struct message_status *status)
     }
 }
 
+static void print_slow(FILE *to, const struct message_member *member)
+{
+    if (member->slow & MEMBER_SLOW_DISK)
+        fprintf(to, "the disk of replica %" PRIu32 " is slow\n", member->id);
+    if (member->slow & MEMBER_SLOW_LINKS)
+        fprintf(to, "the link of replica %" PRIu32 " is slow%s\n", member->id,
+                member->slow & MEMBER_RESIGNED ? ", so it has stopped leading" : "");
+}
+
 void status_print_members(FILE *to, const struct message_status *status)
 {
     fprintf(to, "%3s  %-14s %-18s %8s  %s\n", "ID", "ROLE", "ZXID", "LAG", "ADDRESS");
     for (size_t i = 0; i < status->member_count; i++)
         print_member(to, &status->members[i], status->members[i].id == status->replica);
+    for (size_t i = 0; i < status->member_count; i++)
+        print_slow(to, &status->members[i]);
     print_held(to, status);
     if (status->notice.len > 0)
         fprintf(to, "%.*s\n", (int)status->notice.len, (const char *)status->notice.at);

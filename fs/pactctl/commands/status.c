@@ -9,11 +9,13 @@
 static json_t *member_json(const struct message_member *member)
 {
     json_t *lag = member->lag < 0 ? json_null() : json_integer(member->lag);
-    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b}", "id", (json_int_t)member->id, "role",
+    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b}", "id", (json_int_t)member->id, "role",
                      json_text(member->role.at, member->role.len), "address",
                      json_text(member->address.at, member->address.len), "zxid", (json_int_t)member->zxid, "lag", lag,
                      "reachable", member->reachable, "state_version_max", (json_int_t)member->state_version_max,
-                     "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote);
+                     "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote,
+                     "slow_disk", (member->slow & MEMBER_SLOW_DISK) != 0, "slow_link",
+                     (member->slow & MEMBER_SLOW_LINKS) != 0);
 }
 
 static void print_json(const struct message_status *status)

@@ -105,6 +105,19 @@ size_t link_queued_bytes(const struct link *link)
     return outbox_bytes(&link->outbox);
 }
 
+struct link_load link_load(const struct link *link)
+{
+    const uint64_t urgent_ms = outbox_delay_ms(&link->outbox, true, link->heard_ms);
+    return (struct link_load){link->received_bytes, link->outbox.lanes[0].window.delivered_bytes,
+                              number_max(outbox_delay_ms(&link->outbox, false, link->heard_ms), urgent_ms), urgent_ms,
+                              link->outbox.lanes[1].window.empty_ms};
+}
+
+void link_set_patience(struct link *link, uint64_t patience_ms)
+{
+    link->patience_ms = patience_ms;
+}
+
 /* --- sending --- */
 
 void link_transmit(struct link *link, enum frame_type type, const void *body, size_t len, uint32_t rest)
@@ -142,7 +155,7 @@ void link_pump(struct link *link)
 
 static int queue(struct link *link, bool urgent, const void *message, size_t len)
 {
-    if (outbox_push(&link->outbox, urgent, message, len))
+    if (outbox_push(&link->outbox, urgent, message, len, link->now_ms))
         return ERR_OK;
     link_reset(link, ERR_TOO_MANY, true);
     return ERR_TOO_MANY;
@@ -327,7 +340,7 @@ static uint64_t tick_opening(struct link *link)
 /* The limit of silence; a client whose CONFIRM was perhaps lost waits no longer than for a handshake. */
 static uint64_t silence_limit_ms(const struct link *link)
 {
-    return link->heard ? LINK_SILENCE_MS : LINK_HANDSHAKE_MS;
+    return link->heard ? LINK_SILENCE_MS + link->patience_ms : LINK_HANDSHAKE_MS;
 }
 
 static uint64_t tick_up(struct link *link)

@@ -12,7 +12,7 @@
  *
  * A gap, silence, a malformed frame or an overflow resets the link: DOWN, and the client begins a new handshake. A
  * frame that fails its seal counts as lost, so that nothing forged can end a link. Nothing of the old link is
- * delivered after DOWN. Large messages go in pieces of 16 KiB: frames have one small maximum, and heartbeats pass. */
+ * delivered after DOWN. Large messages go in pieces of at most 16 KiB, so that heartbeats pass. */
 #ifndef PACT_LINK_H
 #define PACT_LINK_H
 
@@ -139,5 +139,17 @@ uint64_t link_trip_ms(const struct link *link);
 /* Returns the bytes that wait for credit, plus the unacknowledged bytes of link_send up to LIMIT_CREDIT_BYTES. So a
  * producer that keeps this number small still fills a wider window. */
 size_t link_queued_bytes(const struct link *link);
+
+struct link_load {
+    /* These two count only the pieces of large messages, and never fall. */
+    uint64_t received_bytes, delivered_bytes;
+    /* These are the ages of the oldest unacknowledged message, and of the oldest urgent one, when the last frame came.
+     * So an end that stands still does not make the link seem slow. */
+    uint64_t delay_ms, urgent_delay_ms;
+    uint64_t empty_ms; /* The shortest round trip since the link came up; UINT32_MAX: none is known. */
+};
+struct link_load link_load(const struct link *link);
+/* Lets the other end be silent for so much longer than LINK_SILENCE_MS. */
+void link_set_patience(struct link *link, uint64_t patience_ms);
 
 #endif

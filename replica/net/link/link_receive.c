@@ -151,6 +151,7 @@ static int gather(struct link *link, const uint8_t *body, size_t len, size_t res
         return ERR_BAD_FORMAT;
     memcpy(inbox->at + inbox->len, body, len);
     inbox->len += len;
+    link->received_bytes += inbox->total > FRAME_BODY_BYTES ? len : 0;
     return ERR_OK;
 }
 
@@ -262,6 +263,7 @@ static void receive_sealed(struct link *link, const struct frame *frame, const u
     link->received = frame->sequence;
     link->silent_ms = 0;
     link->heard = true;
+    link->heard_ms = link->now_ms;
     if (credit(link, frame->acknowledged))
         dispatch_frame(link, frame, body, len - FRAME_HEADER_BYTES - FRAME_TAG_BYTES);
 }

@@ -9,6 +9,7 @@
 struct waiting {
     struct waiting *next;
     size_t len, done; /* bytes; done: already sent */
+    uint64_t queued_ms;
     uint8_t message[];
 };
 
@@ -40,13 +41,19 @@ void outbox_clear(struct outbox *outbox)
     }
 }
 
+/* The receiver takes an urgent message only as a whole. */
+static size_t piece_limit(const struct outbox *outbox, bool urgent)
+{
+    return urgent ? FRAME_BODY_BYTES : outbox->lanes[0].window.piece_bytes;
+}
+
 bool outbox_passes(const struct outbox *outbox, bool urgent, size_t len)
 {
     const struct lane *lane = &outbox->lanes[urgent];
-    return lane->head == NULL && len <= FRAME_BODY_BYTES && window_admits(&lane->window, len);
+    return lane->head == NULL && len <= piece_limit(outbox, urgent) && window_admits(&lane->window, len);
 }
 
-bool outbox_push(struct outbox *outbox, bool urgent, const void *message, size_t len)
+bool outbox_push(struct outbox *outbox, bool urgent, const void *message, size_t len, uint64_t now_ms)
 {
     struct lane *lane = &outbox->lanes[urgent];
     if (lane->messages >= LIMIT_LINK_QUEUE_MESSAGES || len > LIMIT_LINK_QUEUE_BYTES - lane->bytes)
@@ -57,6 +64,7 @@ bool outbox_push(struct outbox *outbox, bool urgent, const void *message, size_t
     waiting->next = NULL;
     waiting->len = len;
     waiting->done = 0;
+    waiting->queued_ms = now_ms;
     if (len > 0)
         memcpy(waiting->message, message, len);
     *lane->tail = waiting;
@@ -72,7 +80,7 @@ static void fill_batch(const struct lane *lane, uint8_t *body, struct piece *pie
     *piece = (struct piece){.at = body};
     for (const struct waiting *at = lane->head; at != NULL && at->done == 0; at = at->next) {
         const size_t len = piece->len + BATCH_LENGTH_BYTES + at->len;
-        if (len > FRAME_BODY_BYTES || !window_admits(&lane->window, len))
+        if (len > lane->window.piece_bytes || !window_admits(&lane->window, len))
             break;
         batch_write(body, &piece->len, at->message, at->len);
         piece->messages++;
@@ -92,7 +100,7 @@ bool outbox_next(const struct outbox *outbox, uint8_t *body, struct piece *piece
                 return true;
         }
         const size_t left = head->len - head->done;
-        const size_t len = left < FRAME_BODY_BYTES ? left : FRAME_BODY_BYTES;
+        const size_t len = number_min(left, piece_limit(outbox, i == 1));
         if (!window_admits(&lane->window, len))
             continue;
         *piece = (struct piece){i == 1, head->message + head->done, len, left - len, 1};
@@ -128,4 +136,11 @@ size_t outbox_bytes(const struct outbox *outbox)
 {
     const struct lane *lanes = outbox->lanes;
     return lanes[0].bytes + lanes[1].bytes + (size_t)number_min(lanes[0].window.bytes, LIMIT_CREDIT_BYTES);
+}
+
+uint64_t outbox_delay_ms(const struct outbox *outbox, bool urgent, uint64_t at_ms)
+{
+    const struct lane *lane = &outbox->lanes[urgent];
+    const uint64_t queued_ms = lane->head != NULL ? number_min(lane->head->queued_ms, at_ms) : at_ms;
+    return number_max(at_ms - queued_ms, window_age_ms(&lane->window, at_ms));
 }

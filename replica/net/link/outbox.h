@@ -1,7 +1,7 @@
 /* outbox.h - what an end of a link still has to send, and how much of what it sent is not acknowledged yet.
  *
  * Two lanes, ordinary and urgent; each has a queue of messages that wait for credit and a window of pieces that were
- * sent. Only the ordinary window can grow. A message larger than a frame's body goes in pieces. */
+ * sent. Only the ordinary window can grow. A large ordinary message goes in pieces. */
 #ifndef PACT_OUTBOX_H
 #define PACT_OUTBOX_H
 
@@ -37,7 +37,7 @@ void outbox_clear(struct outbox *outbox); /* frees all that waits and forgets al
 /* Whether a message could go at once, whole, without overtaking another. */
 bool outbox_passes(const struct outbox *outbox, bool urgent, size_t len);
 /* Queues a copy; false: the queue is full (or no memory). */
-bool outbox_push(struct outbox *outbox, bool urgent, const void *message, size_t len);
+bool outbox_push(struct outbox *outbox, bool urgent, const void *message, size_t len, uint64_t now_ms);
 /* The next piece that credit lets go, urgent ones first, and small ordinary messages together; it is valid until
  * outbox_popped, and may be in `body`, which has FRAME_BODY_BYTES. */
 bool outbox_next(const struct outbox *outbox, uint8_t *body, struct piece *piece);
@@ -49,5 +49,7 @@ void outbox_sent(struct outbox *outbox, const struct piece *piece, uint64_t sequ
 void outbox_acknowledged(struct outbox *outbox, uint64_t sequence, uint64_t now_ms);
 /* As link_queued_bytes. */
 size_t outbox_bytes(const struct outbox *outbox);
+/* Returns for how long the lane's oldest message had been waiting or unacknowledged at that time. */
+uint64_t outbox_delay_ms(const struct outbox *outbox, bool urgent, uint64_t at_ms);
 
 #endif

@@ -1,8 +1,11 @@
 /* window.h - the pieces of one lane of a link that were sent and are not acknowledged yet, and how many may be so.
  *
- * Every window admits LIMIT_CREDIT_BYTES in LIMIT_CREDIT_MESSAGES pieces. It grows and shrinks above that with the
+ * A new window admits LIMIT_CREDIT_BYTES in LIMIT_CREDIT_MESSAGES pieces. It grows and shrinks above that with the
  * measured round trips (proto/base/pace.h), in bytes and pieces alike. The carrier holds the unacknowledged bytes, so
- * those above the credit count towards a budget that several links share. */
+ * those above the credit count towards a budget that several links share.
+ *
+ * A heartbeat cannot overtake what the carrier holds. On a thin link, the window therefore shrinks below the credit,
+ * and the pieces stay small. */
 #ifndef PACT_WINDOW_H
 #define PACT_WINDOW_H
 
@@ -30,11 +33,15 @@ struct window {
     struct sent_piece *large;                       /* owned, or NULL */
     size_t first, count, capacity;                  /* of the ring */
     size_t bytes;
+    size_t thin_bytes;        /* The window of a thin link. From LIMIT_CREDIT_BYTES on, `pace` decides. */
+    size_t piece_bytes;       /* The largest piece that may be sent. */
+    uint32_t empty_ms;        /* The round trip without a queue; UINT32_MAX: none is known. */
+    uint64_t delivered_bytes; /* As in struct link_load. */
 };
 
 /* `most_bytes` is from LIMIT_CREDIT_BYTES to LIMIT_WINDOW_BYTES. */
 void window_init(struct window *window, size_t most_bytes);
-/* Forgets all pieces and measurements, and frees the window's memory. The window keeps its budget. */
+/* Forgets all pieces and measurements, and frees the window's memory. The window keeps its budget, and stays thin. */
 void window_clear(struct window *window);
 
 /* Returns whether a piece of so many bytes may be sent now. */
@@ -43,5 +50,7 @@ bool window_admits(const struct window *window, size_t len);
 void window_sent(struct window *window, uint64_t sequence, size_t len, uint64_t now_ms);
 /* Removes the pieces up to this number. */
 void window_acknowledged(struct window *window, uint64_t sequence, uint64_t now_ms);
+/* Returns for how long the oldest piece had been unacknowledged at that time, or 0. */
+uint64_t window_age_ms(const struct window *window, uint64_t at_ms);
 
 #endif

@@ -17,20 +17,22 @@ void peers_send_encoded(struct replica *replica, const struct member *member, co
         mesh_send(replica->ensemble.mesh, member->id, message->at, message->len, clock_ms());
 }
 
-/* Pings may overtake messages that wait for credit, so that a link full of entries is not mistaken for silence. */
+/* Pings and heartbeats overtake messages that wait for credit, so that bulk data is not mistaken for silence. */
 static bool is_urgent(const struct peer_message *message)
 {
+    if (message->kind == PEER_HEARTBEATS || message->kind == PEER_HEARTBEAT_ACKS)
+        return true;
     return message->kind == PEER_ZAB && (message->zab.kind == ZAB_PING || message->zab.kind == ZAB_PONG);
 }
 
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message)
 {
     const struct member *member = peers_find(replica, id);
-    if (!member || !member->up)
+    if (!member || !member->up || (message->kind == PEER_STATUS && !member->link.takes_status))
         return;
     int code = encode_peer_message(message, &replica->encoded);
     assert(code == ERR_OK);
-    if (is_urgent(message))
+    if (is_urgent(message) && replica->encoded.len <= LIMIT_URGENT_BYTES)
         mesh_send_urgent(replica->ensemble.mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
     else if (message->kind == PEER_FORWARD)
         mesh_send_more(replica->ensemble.mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());

@@ -48,27 +48,29 @@ static bool commits_early(const struct replica *replica)
     return state_version(replica->state) >= STATE_VERSION_EARLY_COMMIT && clock_ms() >= replica->leader.early_from_ms;
 }
 
-void pipeline_sync(struct replica *replica)
+static void sync_by(struct replica *replica, int (*sync)(struct replica *replica))
 {
+    const int code = replica->failure == ERR_OK ? sync(replica) : log_sync_wait(replica);
     if (replica->failure != ERR_OK)
         return;
-    int code = ERR_OK;
-    if (store_last_zxid(replica->store) > store_durable_zxid(replica->store)) {
-        const uint64_t from_ns = clock_ns();
-        code = store_sync(replica->store);
-        const uint64_t took_ns = clock_ns() - from_ns;
-        histogram_add(&replica->syncs, took_ns);
-        slow_note(&replica->slow_syncs, took_ns, clock_ms());
-    }
     if (code != ERR_OK) {
         store_failed(replica, code, "syncing the log");
         return;
     }
-    replica->pending_bytes = 0;
     if (store_durable_zxid(replica->store) > zab_durable(replica->ensemble.zab)) /* a purge syncs as well */
         replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_DURABLE,
                                                         .zxid = store_durable_zxid(replica->store),
                                                         .commits_early = commits_early(replica)});
+}
+
+void pipeline_sync(struct replica *replica)
+{
+    sync_by(replica, log_sync_all);
+}
+
+void pipeline_sync_soon(struct replica *replica)
+{
+    sync_by(replica, log_sync_turn);
 }
 
 /* A log counts as full until its next segment fits, even if a small entry would fit into the present one. An epoch asks
@@ -154,7 +156,9 @@ int pipeline_propose_own(struct replica *replica, const struct request *request)
 
 bool pipeline_cut(struct replica *replica, uint64_t zxid)
 {
-    int code = store_truncate(replica->store, zxid);
+    int code = log_sync_wait(replica);
+    if (code == ERR_OK)
+        code = store_truncate(replica->store, zxid);
     if (code != ERR_OK) {
         replica_fail(replica, code, "truncating the log"); /* Going on would fork the history. */
         return false;

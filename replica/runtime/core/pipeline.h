@@ -14,6 +14,8 @@ int pipeline_propose_own(struct replica *replica, const struct request *request)
 bool pipeline_append(struct replica *replica, uint64_t zxid, struct bytes entry);
 /* Makes durable what was appended, and tells Zab. */
 void pipeline_sync(struct replica *replica);
+/* Does the same, but does not wait for a slow disk. A later call tells Zab then. */
+void pipeline_sync_soon(struct replica *replica);
 /* Starts this turn's time budget for applying entries. */
 void pipeline_allow_time(struct replica *replica);
 /* Applies committed, durable entries while this turn has time. Returns true if more remain. */

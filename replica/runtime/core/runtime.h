@@ -4,7 +4,8 @@
  * One turn of the loop receives messages from peers (peers.c) and mounts (messages.c), gives each request a zxid and
  * appends it (pipeline.c), sends it to the followers (follower.c), syncs once, applies what is committed, and streams
  * to the mounts (attach.c). Events for Zab (replica/zab) wait in `events`. ensemble.c delivers them, and carries out
- * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c).
+ * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c) and the
+ * syncs of a slow disk (log_sync.h).
  *
  *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
  *  2. `recent` has every entry that is appended and not yet applied, except those that pipeline.c reads from the log.
@@ -18,6 +19,7 @@
 #include <uv.h>
 
 #include "proto/base/figures.h"
+#include "proto/base/lag.h"
 #include "proto/codec.h"
 #include "proto/peer.h"
 #include "replica/net/mesh.h"
@@ -25,6 +27,7 @@
 #include "replica/os/clock.h"
 #include "replica/os/report.h"
 #include "replica/runtime/core/clocks_state.h"
+#include "replica/runtime/core/log_sync.h"
 #include "replica/runtime/core/recent.h"
 #include "replica/runtime/core/session_table.h"
 #include "replica/runtime/core/slow.h"
@@ -121,6 +124,29 @@ struct member_said {
     bool adopts, recovers;
 };
 
+/* A condition that counts only when it has been true for a while (slow_parts.c). */
+struct trend {
+    unsigned score;
+    bool holds;
+};
+
+/* What slow_parts.c knows of this replica. */
+struct slow_parts {
+    uint64_t now_ms; /* It counts the ticks. */
+    struct trend disk, slower_disk;
+    struct lag unapplied;
+    bool lags; /* Mounts would be served better by another replica. */
+};
+
+/* What slow_parts.c knows of the link to a member. */
+struct member_link {
+    uint64_t bulk_bytes; /* as last seen in struct link_load */
+    struct lag unsent;
+    struct trend slow, stuck;
+    uint64_t shown_ms; /* The status calls the link slow until slow_parts.now_ms has this value. */
+    bool takes_status; /* The link has room for this tick's status. */
+};
+
 /* Another member of the ensemble. */
 struct member {
     uint32_t id;
@@ -142,6 +168,8 @@ struct member {
     int64_t lag;              /* -1: not known */
     char role[16];            /* empty if not reported in this term */
     struct own_report report;
+    uint32_t own_slow, told_slow; /* enum member_slow, as the member and as the leader last reported it */
+    struct member_link link;
     uint64_t heard_ms;      /* when its last message came */
     enum compared compared; /* the result of comparing its state with this leader's, on this link */
     uint64_t compared_zxid; /* the zxid of the last match, or of the first mismatch */
@@ -291,6 +319,8 @@ struct ensemble_part {
     uint64_t alone_ms;                      /* since when it has not been serving */
     char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
     bool noticed;                           /* The check before that found the same reason. */
+    struct slow_parts slow;
+    uint32_t told_slow; /* enum member_slow of this replica, as the leader last reported it */
     struct compare_marks marks;
     struct install install;
     struct install_failure install_failure;
@@ -323,6 +353,7 @@ struct replica {
 
     struct disk disk;
     struct store *store;
+    struct log_sync log_sync;
     struct state *state;
     struct recent recent;
     struct session_table session_table;
@@ -335,7 +366,7 @@ struct replica {
     char *key_file;        /* the file of `keys`; NULL if they are never reloaded */
     bool serving;          /* leads or follows */
 
-    size_t pending_bytes;    /* appended and not synced */
+    size_t pending_bytes;    /* appended since the last sync began */
     uint64_t apply_until_ms; /* the end of this turn's time for applying */
     bool full;               /* no space on disk: nothing is accepted */
     enum space_need need;    /* full: what must fit before the replica goes on */

@@ -112,7 +112,7 @@ void ensemble_caught_up(struct replica *replica)
  * too; otherwise applying continues in the next turns, and requests wait for it. */
 static void begin_to_lead(struct replica *replica)
 {
-    pipeline_sync(replica);
+    pipeline_sync_soon(replica);
     replica->leader.raising = replica->leader.agreed = 0;
     replica->leader.led_ms = clock_ms();
     replica->leader.taking_over = true;
@@ -155,8 +155,10 @@ static void on_role(struct replica *replica, const struct zab_action *action)
                : action->role == ZAB_FOLLOWING ? "follows"
                                                : "looks for a leader",
                action->epoch);
-    if (!serves)
+    if (!serves) {
         install_abort(replica);
+        slow_parts_clear_links(replica);
+    }
     if (action->role != ZAB_LEADING)
         session_table_withdraw(&replica->session_table, replica->state);
     if (action->role == ZAB_LEADING)
@@ -189,7 +191,10 @@ static void append_received(struct replica *replica, uint32_t skip)
 
 static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
 {
+    const uint64_t from_ms = clock_ms();
     int code = store_set_epochs(replica->store, (struct epochs){epochs->accepted, epochs->current, epochs->voter});
+    log_sync_note(&replica->log_sync, (clock_ms() - from_ms) / 2); /* It syncs the file and the directory. */
+    slow_parts_tell_disk(replica);
     if (code != ERR_OK)
         replica_fail(replica, code, "saving the epoch");
 }
@@ -366,6 +371,7 @@ void ensemble_look(struct replica *replica, uint64_t now_ms)
         members_promote(replica);
     }
     members_tick(replica, now_ms);
+    slow_parts_look(replica);
     if (replica->serving)
         see_own_name(replica);
     if (replica_is_alone(replica, now_ms) || members_left(replica))

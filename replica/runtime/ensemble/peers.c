@@ -118,7 +118,7 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     if (member->greeted)
         return;
     member->refused = ERR_OK;
-    member->greeted = true;
+    member->greeted = member->link.takes_status = true;
     member->full = false;
     member->clients_version = 0;
     member->compared = COMPARED_NOT;
@@ -262,8 +262,11 @@ void peers_send_status(struct replica *replica)
 void peers_untell(struct replica *replica)
 {
     replica->ensemble.lag = -1;
+    replica->ensemble.told_slow = 0;
     for (size_t i = 0; i < replica->ensemble.member_count; i++) {
         replica->ensemble.members[i]->lag = -1;
+        replica->ensemble.members[i]->told_slow = 0;
+        replica->ensemble.members[i]->link.shown_ms = 0;
         *replica->ensemble.members[i]->role = '\0';
     }
 }
@@ -279,6 +282,7 @@ static void hear_own(struct member *from, const struct message_status *status)
         snprintf(from->report.role, sizeof from->report.role, "%.*s", (int)own->role.len, (const char *)own->role.at);
         from->full = bytes_are(own->role, "full");
         from->clients_version = own->clients_version;
+        from->own_slow = own->slow;
         from->tree_room_bytes = own->tree_room_bytes;
     }
 }
@@ -299,12 +303,15 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
     for (size_t i = 0; i < message.status.member_count; i++) {
         const struct message_member *reported = &message.status.members[i];
         struct member *member = peers_find(replica, reported->id);
-        if (reported->id == replica->id)
+        if (reported->id == replica->id) {
             replica->ensemble.lag = reported->lag;
+            replica->ensemble.told_slow = reported->slow;
+        }
         if (!member)
             continue;
         member->applied = reported->zxid;
         member->lag = reported->lag;
+        member->told_slow = reported->slow;
         member->clients_version = reported->clients_version;
         if (reported->tree_room_bytes != 0) /* A new leader may not have heard from that member yet. */
             member->tree_room_bytes = reported->tree_room_bytes;

@@ -9,6 +9,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/os/priority.h"
+#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/restore.h"
@@ -288,6 +289,7 @@ int start_load(struct replica *replica, char *text, size_t text_len)
 
 void start_release_state(struct replica *replica)
 {
+    pipeline_sync(replica);
     checkpoint_stop(replica);
     views_end_reading(replica);
     attach_send_away(replica); /* their streams read the old tree */

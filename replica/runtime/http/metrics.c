@@ -68,6 +68,13 @@ static void print_members(FILE *to, const struct message_status *status)
         if (status->members[i].lag >= 0)
             fprintf(to, "pactfs_member_lag{id=\"%" PRIu32 "\"} %" PRId64 "\n", status->members[i].id,
                     status->members[i].lag);
+    figures_begin(to, "member_slow", "Whether this part of the member is slow.", "gauge");
+    for (const struct message_member *at = status->members; at < status->members + status->member_count; at++) {
+        fprintf(to, "pactfs_member_slow{id=\"%" PRIu32 "\",part=\"disk\"} %d\n", at->id,
+                (at->slow & MEMBER_SLOW_DISK) != 0);
+        fprintf(to, "pactfs_member_slow{id=\"%" PRIu32 "\",part=\"link\"} %d\n", at->id,
+                (at->slow & MEMBER_SLOW_LINKS) != 0);
+    }
 }
 
 void metrics_print(const struct replica *replica, FILE *to)

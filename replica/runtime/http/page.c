@@ -102,6 +102,8 @@ static void print_member(FILE *to, const struct message_member *member, uint32_t
             is_in_step(member) ? "" : " class=\"unwell\"", member->id,
             member->id == self ? " <small>this one</small>" : "");
     print_bytes(to, member->role);
+    fputs(member->slow & MEMBER_SLOW_DISK ? " <small>slow disk</small>" : "", to);
+    fputs(member->slow & MEMBER_SLOW_LINKS ? " <small>slow link</small>" : "", to);
     fputs("</td><td data-is=\"Address\">", to);
     print_bytes(to, member->address);
     fputs("</td><td data-is=\"Entries behind\">", to);

@@ -59,6 +59,7 @@ void leader_query_heartbeat(struct replica *replica, struct attachment *attachme
     if (!attachment->heartbeat)
         return;
     attachment->heartbeat->heartbeat = *heartbeat;
+    attachment->heartbeat->heartbeat.commit = zab_shown(replica->ensemble.zab);
     queries->gathers = true;
 }
 
@@ -105,6 +106,12 @@ void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag)
 
 /* --- asking --- */
 
+/* A mount that waits for the answer to its ATTACH keeps its session alive too (attach_takes_heartbeat). */
+static uint64_t beating_session(const struct attachment *attachment)
+{
+    return attachment->state == ASKING ? attachment->asked.session : attachment->session;
+}
+
 /* A follower's heartbeats and its other queries go to the leader in one message each, under one token. */
 static void ask_leader(struct replica *replica, uint64_t token)
 {
@@ -118,8 +125,8 @@ static void ask_leader(struct replica *replica, uint64_t token)
             continue;
         if (query->kind != LEADER_QUERY_HEARTBEAT)
             barrier = true;
-        else if (query->attachment->session)
-            sessions[count++] = query->attachment->session;
+        else if (beating_session(query->attachment))
+            sessions[count++] = beating_session(query->attachment);
         beats |= query->kind == LEADER_QUERY_HEARTBEAT;
     }
     uint32_t leader = zab_leader(replica->ensemble.zab);
@@ -203,6 +210,7 @@ static void acknowledge(struct replica *replica, const struct leader_query *quer
 {
     struct message ack = {.kind = MESSAGE_HEARTBEAT_ACK, .heartbeat = query->heartbeat};
     ack.heartbeat.refusing = refusing;
+    ack.heartbeat.lags = replica->ensemble.slow.lags;
     attachment_send(replica, query->attachment, &ack);
 }
 
@@ -224,7 +232,7 @@ static void answer(struct replica *replica, struct leader_query *query, uint64_t
     struct peer_message done = {.kind = PEER_BARRIER_DONE, .barrier = {query->tag, zxid}};
     switch (query->kind) {
     case LEADER_QUERY_HEARTBEAT:
-        if (!attachment->session || session_lives(replica, attachment->session))
+        if (!beating_session(attachment) || session_lives(replica, beating_session(attachment)))
             acknowledge(replica, query, replica->full);
         break;
     case LEADER_QUERY_COMMIT_POINT:
@@ -328,7 +336,7 @@ void leader_queries_acknowledged(struct replica *replica, const struct peer_hear
     if (acks->tag == 0)
         return;
     while ((query = take(&replica->leader.queries, acks->tag, true))) {
-        uint64_t session = query->attachment->session;
+        uint64_t session = beating_session(query->attachment);
         if (!session || among(acks, session))
             acknowledge(replica, query, acks->refusing);
         end(query);

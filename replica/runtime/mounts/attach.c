@@ -196,6 +196,18 @@ static uint64_t proven_session(const struct replica *replica, const struct messa
     return known && session_has_secret(&info, attach->secret) ? info.id : 0;
 }
 
+bool attach_takes_heartbeat(const struct replica *replica, const struct attachment *attachment)
+{
+    const struct message_attach *asked = &attachment->asked;
+    struct session_info info;
+    if (attachment->state != ASKING)
+        return attachment->state == ATTACHED || attachment->state == CREATING;
+    return asked->session == 0 ||
+           (memcmp(asked->cluster, state_cluster(replica->state), CLUSTER_ID_BYTES) == 0 &&
+            state_session(replica->state, proven_session(replica, asked), &info) &&
+            info.principal == attachment->principal && !state_host_is_revoked(replica->state, &info));
+}
+
 /* The part of the ensemble that has a leader may have revoked a granted key. Without a leader, such a key is accepted
  * only from mounts that prove an existing session, so that they can go on reading. */
 static bool may_read_alone(const struct replica *replica, const struct attachment *attachment, uint64_t session)

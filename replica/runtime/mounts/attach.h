@@ -9,6 +9,8 @@ struct port_events messages_events(struct replica *replica);
 
 /* Handles ATTACH: the mount attaches, waits for its session to be created, or is refused. */
 void attach_request(struct replica *replica, struct attachment *attachment, const struct message_attach *attach);
+/* The answer to an ATTACH can wait for a slow disk or link, so heartbeats count before it if the session is proven. */
+bool attach_takes_heartbeat(const struct replica *replica, const struct attachment *attachment);
 
 /* Handles DETACH: closes the mount's session. */
 void attach_detach(struct replica *replica, struct attachment *attachment);

@@ -35,10 +35,10 @@ static void on_submit(struct replica *replica, struct attachment *attachment, co
 static void on_heartbeat(struct replica *replica, struct attachment *attachment,
                          const struct message_heartbeat *heartbeat)
 {
-    if (attachment->state != ATTACHED)
+    if (!attach_takes_heartbeat(replica, attachment))
         return;
     attachment->applied = heartbeat->applied;
-    if (pipeline_applied(replica) > heartbeat->applied)
+    if (attachment->state == ATTACHED && pipeline_applied(replica) > heartbeat->applied)
         views_await(replica, attachment, pipeline_applied(replica));
     leader_query_heartbeat(replica, attachment, heartbeat);
 }

@@ -1,0 +1,136 @@
+#include "replica/runtime/core/log_sync.h"
+
+#include <assert.h>
+
+#include "proto/base/number.h"
+#include "replica/runtime/core/runtime.h"
+
+enum {
+    NS_PER_MS = 1000000,
+    LOOP_MS = 25,        /* A longer sync would hold up a ping. */
+    WORKER_TIMES = 20,   /* Slow syncs come in spells, so the worker goes on for this multiple of their time. */
+    PROBE_TIMES = 8,     /* An idle disk rests for this multiple of its sync's time, and longer with each probe. */
+    PROBE_SOON_MS = 500, /* A disk that seems slower than the others is tried again before its replica resigns. */
+    PROBE_LATEST_MS = 60000,
+};
+
+/* --- measuring --- */
+
+void log_sync_note(struct log_sync *sync, uint64_t took_ms)
+{
+    sync->took_ms = took_ms;
+    sync->ended_ms = clock_ms();
+    if (took_ms >= LOOP_MS)
+        sync->by_worker_ms = number_max(sync->by_worker_ms, sync->ended_ms + WORKER_TIMES * took_ms);
+}
+
+static void note_log_sync(struct replica *replica, uint64_t took_ns)
+{
+    log_sync_note(&replica->log_sync, took_ns / NS_PER_MS);
+    if (replica->log_sync.probes == 0)
+        histogram_add(&replica->syncs, took_ns);
+    slow_note(&replica->slow_syncs, took_ns, replica->log_sync.ended_ms);
+}
+
+uint32_t log_sync_ms(const struct log_sync *sync)
+{
+    const uint64_t so_far_ms = sync->state == LOG_SYNC_WORKING ? (clock_ns() - sync->begun_ns) / NS_PER_MS : 0;
+    return (uint32_t)number_min(number_max(sync->took_ms, so_far_ms), UINT32_MAX);
+}
+
+bool log_sync_is_slower(const struct replica *replica)
+{
+    const uint32_t own_ms = log_sync_ms(&replica->log_sync);
+    return own_ms >= SLOWER_DISK_MS && own_ms / SLOWER_DISK_TIMES > zab_quorum_sync_ms(replica->ensemble.zab);
+}
+
+static bool needs_probe(const struct replica *replica)
+{
+    const struct log_sync *sync = &replica->log_sync;
+    if (sync->took_ms < LOOP_MS || replica->full || replica->ensemble.install.peer)
+        return false;
+    const uint64_t rest_ms = number_min(PROBE_TIMES * sync->took_ms * (1 + (uint64_t)sync->probes), PROBE_LATEST_MS);
+    return clock_ms() >= sync->ended_ms + (log_sync_is_slower(replica) ? PROBE_SOON_MS : rest_ms);
+}
+
+/* --- the worker --- */
+
+static void sync_in_worker(uv_work_t *request)
+{
+    struct replica *replica = request->data;
+    store_sync_work(replica->store);
+    replica->log_sync.worked_ns = clock_ns();
+    uv_sem_post(&replica->log_sync.done);
+}
+
+static void after_sync(uv_work_t *request, int status)
+{
+    struct replica *replica = request->data;
+    struct log_sync *sync = &replica->log_sync;
+    assert(status == 0 && (sync->state == LOG_SYNC_WORKING || sync->state == LOG_SYNC_AWAITED));
+    uv_sem_destroy(&sync->done);
+    sync->state = sync->state == LOG_SYNC_WORKING ? LOG_SYNC_WORKED : LOG_SYNC_IDLE;
+    if (replica->polling) /* Otherwise the replica has ended. */
+        replica_wake(replica, 0);
+}
+
+static int start_sync(struct replica *replica)
+{
+    struct log_sync *sync = &replica->log_sync;
+    const int code = store_sync_begin(replica->store);
+    if (code != ERR_OK)
+        return code;
+    replica->pending_bytes = 0;
+    sync->state = LOG_SYNC_WORKING;
+    sync->begun_ns = clock_ns();
+    sync->work.data = replica;
+    int failed = uv_sem_init(&sync->done, 0);
+    failed |= uv_queue_work(&replica->loop, &sync->work, sync_in_worker, after_sync);
+    assert(!failed);
+    return ERR_OK;
+}
+
+int log_sync_wait(struct replica *replica)
+{
+    struct log_sync *sync = &replica->log_sync;
+    if (sync->state == LOG_SYNC_WORKING) {
+        sync->state = LOG_SYNC_AWAITED;
+        uv_sem_wait(&sync->done);
+    } else if (sync->state == LOG_SYNC_WORKED) {
+        sync->state = LOG_SYNC_IDLE;
+    } else {
+        return ERR_OK;
+    }
+    note_log_sync(replica, sync->worked_ns - sync->begun_ns);
+    return store_sync_end(replica->store);
+}
+
+/* --- syncing --- */
+
+static bool has_unsynced(const struct replica *replica)
+{
+    return store_last_zxid(replica->store) > store_durable_zxid(replica->store);
+}
+
+int log_sync_all(struct replica *replica)
+{
+    int code = log_sync_wait(replica);
+    replica->pending_bytes = 0;
+    if (code != ERR_OK || !has_unsynced(replica))
+        return code;
+    const uint64_t from_ns = clock_ns();
+    code = store_sync(replica->store);
+    replica->log_sync.probes = 0;
+    note_log_sync(replica, clock_ns() - from_ns);
+    return code;
+}
+
+int log_sync_turn(struct replica *replica)
+{
+    struct log_sync *sync = &replica->log_sync;
+    const int code = sync->state == LOG_SYNC_WORKED ? log_sync_wait(replica) : ERR_OK;
+    if (code != ERR_OK || sync->state != LOG_SYNC_IDLE || (!has_unsynced(replica) && !needs_probe(replica)))
+        return code;
+    sync->probes = has_unsynced(replica) ? 0 : sync->probes + 1;
+    return sync->took_ms >= LOOP_MS || clock_ms() < sync->by_worker_ms ? start_sync(replica) : log_sync_all(replica);
+}

@@ -1,0 +1,50 @@
+/* log_sync.h - syncs the log, and measures the disk.
+ *
+ * A fast disk is synced in the loop, which saves two wake-ups for each write. A slow disk is synced by a worker thread,
+ * so that the loop goes on with pings, heartbeats and reads. Only the pipeline starts and ends syncs, because only the
+ * pipeline can handle their errors. */
+#ifndef PACT_LOG_SYNC_H
+#define PACT_LOG_SYNC_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+struct replica;
+
+enum log_sync_state {
+    LOG_SYNC_IDLE,
+    LOG_SYNC_WORKING, /* The worker writes. */
+    LOG_SYNC_WORKED,  /* The worker is done, and the store has yet to take the result. */
+    LOG_SYNC_AWAITED, /* The store has taken the result, but the loop still owns the request. */
+};
+
+struct log_sync { /* Zero-initialise. */
+    enum log_sync_state state;
+    uv_work_t work;
+    uv_sem_t done;         /* The worker posts it. It exists while the loop owns the request. */
+    uint64_t begun_ns;     /* of the worker's sync */
+    uint64_t worked_ns;    /* The worker sets it. */
+    uint64_t took_ms;      /* by the last sync */
+    uint64_t ended_ms;     /* of the last sync */
+    uint64_t by_worker_ms; /* Until then the worker syncs, although the last sync was fast. */
+    unsigned probes;       /* Syncs without entries since the last sync with entries. */
+};
+
+/* These return ERR_OK, or the store's error. */
+/* Makes all that was appended durable, and waits for that. */
+int log_sync_all(struct replica *replica);
+/* Does the same on a fast disk. Otherwise it only starts a sync, whose end causes a turn. A slow disk is also synced
+ * now and then without entries, which shows when it has recovered. */
+int log_sync_turn(struct replica *replica);
+/* Waits for the worker's sync, if there is one. */
+int log_sync_wait(struct replica *replica);
+
+/* Takes the time of a sync of another file than the log. */
+void log_sync_note(struct log_sync *sync, uint64_t took_ms);
+/* Returns the time of the last sync, or of the present one if that is longer already. */
+uint32_t log_sync_ms(const struct log_sync *sync);
+/* Returns whether a quorum has much faster disks at this moment. */
+bool log_sync_is_slower(const struct replica *replica);
+
+#endif

@@ -1,0 +1,232 @@
+#include "tests/sim/slow.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "proto/base/memory.h"
+#include "tests/sim/carrier.h"
+#include "tests/sim/mount.h"
+#include "tests/sim/server.h"
+
+enum {
+    STEP_MS = 500,
+    SOONEST_BOUND_MS = 3000, /* This bound holds once the slow parts have shown themselves. */
+    BOUND_MS = DEFAULT_OP_TIMEOUT_MS,
+    SETTLE_MS = 15000,
+    STALE_STEPS = 10,
+    ENOUGH_RATE = 50000, /* These bytes a second are well above what the programs write. */
+};
+
+struct scene {
+    struct cluster *cluster;
+    uint64_t bound_ms;   /* 0: no majority is healthy */
+    unsigned far_mounts; /* These have slow links of their own, so no bound holds for them. */
+    bool keeps_sessions;
+    uint64_t committed[STALE_STEPS]; /* at the last steps */
+    size_t steps;
+    uint64_t bulk_bytes;
+};
+
+/* --- the checks of each step --- */
+
+static void judge_mount(const struct scene *scene, struct mount *mount)
+{
+    struct cluster *cluster = scene->cluster;
+    struct client_info info;
+    const uint64_t waited_ms = (cluster->now_us - mount->done_called_us) / MS;
+    mount_info(mount, &info);
+    if (mount->position < scene->committed[scene->steps % STALE_STEPS] && !info.is_stale)
+        violated(cluster, "Stale", "mount %u has been behind for %d ms, and does not say so", mount->index,
+                 STALE_STEPS * STEP_MS);
+    if (scene->bound_ms && !(scene->far_mounts >> mount->index & 1) && waited_ms > scene->bound_ms + STEP_MS)
+        violated(cluster, "Bound", "no write of mount %u has finished for %" PRIu64 " ms", mount->index, waited_ms);
+}
+
+static void play(struct scene *scene, uint64_t for_ms)
+{
+    struct cluster *cluster = scene->cluster;
+    for (uint64_t ms = 0; ms < for_ms && !cluster->outcome->failed; ms += STEP_MS) {
+        for (unsigned i = 0; i < cluster->mount_count; i++)
+            work_touch(cluster->mounts[i], "k0");
+        cluster_pass(cluster, STEP_MS);
+        if (scene->keeps_sessions && cluster->outcome->counts.expiries > 0)
+            violated(cluster, "Session", "a session has ended");
+        for (unsigned i = 0; i < cluster->mount_count; i++)
+            judge_mount(scene, cluster->mounts[i]);
+        scene->committed[scene->steps++ % STALE_STEPS] = check_committed(cluster);
+    }
+}
+
+/* --- what happens --- */
+
+/* Picks each doubling of the range about equally often. */
+static uint64_t pick_scale(struct cluster *cluster, uint64_t least, uint64_t most)
+{
+    const uint64_t from = least << pick(cluster, (uint64_t)(64 - __builtin_clzll(most / least)));
+    return pick_between(cluster, from, 2 * from < most ? 2 * from : most);
+}
+
+/* Returns the index of the leader, or the number of servers. */
+static unsigned find_leader(const struct cluster *cluster)
+{
+    for (unsigned i = 0; i < cluster->server_count; i++) {
+        struct server_view view;
+        server_view(cluster->servers[i], &view);
+        if (view.leading)
+            return i;
+    }
+    return cluster->server_count;
+}
+
+/* Narrows the links from the end, those to the end, or both. */
+static void narrow_links(struct cluster *cluster, unsigned end, uint64_t rate)
+{
+    const uint64_t ways = pick_between(cluster, 1, 3);
+    trace(cluster, "fault: end %u has links of %" PRIu64 " bytes a second (%s%s)", end + 1, rate,
+          ways & 1 ? "out " : "", ways & 2 ? "in" : "");
+    for (unsigned other = 0; other < ENDS_MAX; other++) {
+        if (other != end && (ways & 1))
+            network_narrow(cluster, end, other, rate);
+        if (other != end && (ways & 2))
+            network_narrow(cluster, other, end, rate);
+    }
+}
+
+static void slow_down_disk(struct cluster *cluster, unsigned index, uint64_t sync_ms)
+{
+    trace(cluster, "fault: each sync of %u takes %" PRIu64 " ms", index + 1, sync_ms);
+    server_slow_disk(cluster->servers[index], sync_ms * MS);
+}
+
+/* The file is removed in the same entry, or else the checks of the views would spend their time on it. */
+static void write_bulk(struct scene *scene, struct mount *mount, size_t len)
+{
+    const struct where at = {ROOT_ID, bytes_of_text("bulk")};
+    uint64_t *data = mem_new(len + sizeof *data);
+    *data = check_next_uid(scene->cluster);
+    struct request ops[] = {
+        {.kind = OP_CREATE, .create = {.at = at, .kind = KIND_FILE, .mode = 0644, .data = {data, len}}},
+        {.kind = OP_DELETE, .delete = {.at = at, .version = NO_VERSION_CHECK}}};
+    trace(scene->cluster, "mount %u writes %zu bytes", mount->index, len);
+    work_submit(mount, (struct op){.type = DO_TOUCH, .value = *data},
+                &(struct request){.kind = OP_MULTI, .multi = {ops, 2}});
+    scene->bulk_bytes += len;
+    free(data);
+}
+
+static void write_bulks(struct scene *scene, uint64_t count, uint64_t most_bytes)
+{
+    struct cluster *cluster = scene->cluster;
+    for (uint64_t i = 0; i < count; i++) {
+        write_bulk(scene, cluster->mounts[pick(cluster, cluster->mount_count)],
+                   pick_between(cluster, most_bytes / 4, most_bytes));
+        play(scene, pick(cluster, 3000));
+    }
+}
+
+/* --- the scenes --- */
+
+static void play_slow_minority(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    const uint64_t first = chance(cluster, 700) ? find_leader(cluster) : pick(cluster, cluster->server_count);
+    for (uint64_t left = pick_between(cluster, 1, cluster->server_count / 2); left-- > 0;) {
+        const unsigned index = (unsigned)((first + cluster->server_count - left) % cluster->server_count);
+        if (chance(cluster, 400))
+            slow_down_disk(cluster, index, pick_scale(cluster, 40, 5000));
+        else
+            narrow_links(cluster, index, pick_scale(cluster, 300, 500000));
+    }
+    write_bulks(scene, pick(cluster, 3), LIMIT_DATA_BYTES / 2);
+    play(scene, SETTLE_MS);
+    scene->bound_ms = SOONEST_BOUND_MS;
+    play(scene, SETTLE_MS / 2);
+}
+
+static void play_slow_disks(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    const uint64_t sync_ms = pick_scale(cluster, 150, 5000);
+    struct server *leader = cluster->servers[find_leader(cluster) % cluster->server_count];
+    scene->bound_ms = 0;
+    scene->keeps_sessions = false;
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        slow_down_disk(cluster, i, sync_ms);
+    play(scene, pick(cluster, 2) * 2 * sync_ms);
+    if (chance(cluster, 700))
+        server_crash(leader, PROCESS_KILLED);
+    if (server_life(leader) == 0 && chance(cluster, 700))
+        server_start(leader);
+    play(scene, 3000 + 20 * sync_ms);
+    const uint64_t terms = cluster->outcome->counts.leaders, committed = check_committed(cluster);
+    play(scene, 5000 + 6 * sync_ms);
+    if (find_leader(cluster) == cluster->server_count || cluster->outcome->counts.leaders != terms ||
+        check_committed(cluster) == committed)
+        violated(cluster, "Elected", "no leader stays and commits while a sync takes %" PRIu64 " ms", sync_ms);
+}
+
+static void play_thin_member(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    const unsigned index = (unsigned)pick(cluster, cluster->server_count);
+    const uint64_t rate = pick_scale(cluster, ENOUGH_RATE, 500000);
+    struct server *member = cluster->servers[index];
+    struct server_view view;
+    uint64_t received_bytes = 0;
+    narrow_links(cluster, index, rate);
+    if (chance(cluster, 600))
+        server_crash(member, PROCESS_KILLED);
+    write_bulks(scene, pick_between(cluster, 1, 2), LIMIT_DATA_BYTES - KIB);
+    play(scene, 1000);
+    if (server_life(member) == 0)
+        server_start(member);
+    play(scene, 8000 + 2000 * scene->bulk_bytes / rate);
+    server_view(member, &view);
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        received_bytes += carrier_load(cluster, index, i).received_bytes;
+    if (view.applied < scene->committed[scene->steps % STALE_STEPS] || (!view.following && !view.leading))
+        violated(cluster, "CatchUp", "replica %u does not catch up at %" PRIu64 " bytes a second", view.id, rate);
+    if (received_bytes > 2 * scene->bulk_bytes + LIMIT_CHUNK_BYTES)
+        violated(cluster, "CatchUp", "replica %u has got %" PRIu64 " bytes for %" PRIu64, view.id, received_bytes,
+                 scene->bulk_bytes);
+}
+
+static void play_thin_mount(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    struct mount *mount = cluster->mounts[pick(cluster, cluster->mount_count)];
+    const uint64_t rate = pick_scale(cluster, 16000, 64000);
+    scene->far_mounts = 1u << mount->index;
+    narrow_links(cluster, mount->process.end, rate);
+    write_bulk(scene, mount, pick_between(cluster, 5, 15) * rate);
+    play(scene, 25000);
+}
+
+/* No majority is well connected here, but no session may end, and the leaders must not take turns for ever. */
+static void play_thin_ensemble(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    const uint64_t rate = pick_scale(cluster, ENOUGH_RATE, 500000);
+    scene->bound_ms = 0;
+    for (unsigned from = 0; from < cluster->server_count; from++)
+        for (unsigned to = 0; to < cluster->server_count; to++)
+            if (from != to)
+                network_narrow(cluster, from, to, rate);
+    trace(cluster, "fault: all replicas have links of %" PRIu64 " bytes a second", rate);
+    write_bulks(scene, 1, LIMIT_DATA_BYTES / 2);
+    play(scene, SETTLE_MS + 4000 * scene->bulk_bytes / rate);
+    scene->bound_ms = SOONEST_BOUND_MS;
+    play(scene, STEP_MS);
+}
+
+void slow_run(struct cluster *cluster)
+{
+    static void (*const plays[])(struct scene *) = {[SLOW_MINORITY] = play_slow_minority,
+                                                    [SLOW_DISKS] = play_slow_disks,
+                                                    [SLOW_MEMBER] = play_thin_member,
+                                                    [SLOW_MOUNT] = play_thin_mount,
+                                                    [SLOW_LINKS] = play_thin_ensemble};
+    struct scene scene = {.cluster = cluster, .bound_ms = BOUND_MS, .keeps_sessions = true};
+    play(&scene, 3000);
+    plays[cluster->options.slow](&scene);
+}
