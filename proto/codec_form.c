@@ -243,7 +243,9 @@ int form_check_message(const struct message *message)
     case MESSAGE_REFUSED:
         return message->refused.text.len > LIMIT_TEXT_BYTES ? ERR_TOO_BIG : ERR_OK;
     case MESSAGE_SUBSCRIBE:
-        return message->subscribe.count > LIMIT_SUBSCRIPTIONS ? ERR_TOO_BIG : ERR_OK;
+        return message->subscribe.count > LIMIT_SUBSCRIPTIONS || message->subscribe.held_count > LIMIT_HELD_FILES
+                   ? ERR_TOO_BIG
+                   : ERR_OK;
     case MESSAGE_UNSUBSCRIBE:
         return message->unsubscribe.count > LIMIT_SUBSCRIPTIONS ? ERR_TOO_BIG : ERR_OK;
     case MESSAGE_RECORDS:

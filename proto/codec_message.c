@@ -74,6 +74,9 @@ static Pact__Subscribe *pack_subscribe(struct arena *arena, const struct message
     to->n_list = from->count;
     for (size_t i = 0; i < from->count; i++)
         to->list[i] = pack_subscribe_item(arena, &from->list[i]);
+    to->held = (uint64_t *)from->held;
+    to->n_held = from->held_count;
+    to->held_zxid = from->held_zxid;
     return to;
 }
 
@@ -351,7 +354,7 @@ static bool unpack_subscribe(struct arena *arena, const Pact__Subscribe *from, s
         if (ask->kind < SUBSCRIBE_NODE || ask->kind > SUBSCRIBE_LAST)
             return false;
     }
-    *to = (struct message_subscribe){list, from->n_list};
+    *to = (struct message_subscribe){list, from->n_list, from->held, from->n_held, from->held_zxid};
     return true;
 }
 

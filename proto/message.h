@@ -57,7 +57,9 @@ enum subscription_kind {
     /* As SUBSCRIBE_CONTENT, but large content comes in pieces between the other records. The answer can therefore
      * follow those of later requests. A client may ask for it once its view has STATE_VERSION_PIECES. */
     SUBSCRIBE_FETCH = 9,
-    SUBSCRIBE_LAST = SUBSCRIBE_FETCH
+    /* The content comes only with the file's next change. A client may ask for it from STATE_VERSION_SPARING on. */
+    SUBSCRIBE_NEXT_CONTENT = 10,
+    SUBSCRIBE_LAST = SUBSCRIBE_NEXT_CONTENT
 };
 
 struct message_attach {
@@ -111,6 +113,10 @@ struct subscribe_item {
 struct message_subscribe {
     const struct subscribe_item *list;
     size_t count;
+    /* Until the last item is answered, the client has the content that these files had at `held_zxid`. */
+    const uint64_t *held;
+    size_t held_count;
+    uint64_t held_zxid;
 };
 
 struct message_unsubscribe {

@@ -10,6 +10,8 @@
 #include "replica/zab/zab.h"
 
 enum { REPLICA_IDENTITY_BYTES = 16 };
+/* A PEER_STATUS of so many zeros only loads the link. A follower sends it back, and earlier releases ignore it. */
+enum { PEER_BALLAST_BYTES = 192 * KIB };
 
 enum peer_message_kind {
     PEER_HELLO = 1,

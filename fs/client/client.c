@@ -240,7 +240,7 @@ uint64_t client_submit(struct client *client, const struct request *request, cli
 }
 
 /* Encodes a request, or its parts if it is large. The caller frees *list and its *count elements, also after an error.
- * A client with a view gets a copy of a large request's body in *body, so that the replica need not send it back. */
+ * A client with a view gets a copy of the request's body in *body, so that the replica need not send it back. */
 static int encode_parts(struct client *client, const struct request *request, struct bytes **list, size_t *count,
                         struct data **body)
 {
@@ -261,8 +261,8 @@ static int encode_parts(struct client *client, const struct request *request, st
         code = encode_request(&part, &encoded);
         (*list)[*count] = (struct bytes){encoded.at, encoded.len};
     }
-    if (split != NULL && client->view.keeps != NULL)
-        *body = data_new(split_body(split).at, split_body(split).len);
+    if (code == ERR_OK && client->view.keeps != NULL)
+        *body = split != NULL ? data_new(split_body(split).at, split_body(split).len) : request_new_body(request);
     split_free(split);
     return code;
 }

@@ -31,6 +31,8 @@ struct client_events {
     void (*replaced)(void *arg);
     /* Between `changing` and `changed`, a view names the files whose link count or readability has changed. */
     void (*relinked)(void *arg, const uint64_t *ids, size_t count);
+    /* A file was removed during its SUBSCRIBE_FETCH, and this was its content. The data is borrowed. */
+    void (*last_content)(void *arg, uint64_t id, struct data *data);
     /* What an entry changed, after the tree shows it and before the results of own requests in it are delivered. In
      * the client thread, without any lock held. `changes` is borrowed. Must not wait. */
     void (*changes)(void *arg, const struct changes *changes);
@@ -158,10 +160,13 @@ void client_unlock(struct client *client);
 
 /* Of a view: `done` is called once a directory's names, a znode, a file's content or the sums of a directory are in the
  * tree, if there is such a znode; or with OUTCOME_UNKNOWN: nobody has answered. In the client thread without a lock, or
- * at once. SUBSCRIBE_FETCH becomes SUBSCRIBE_CONTENT where the replica cannot be asked for it. */
+ * at once. SUBSCRIBE_NEXT_CONTENT becomes SUBSCRIBE_FETCH, and that becomes SUBSCRIBE_CONTENT, where the replica
+ * cannot be asked for it. */
 void client_subscribe(struct client *client, enum subscription_kind kind, uint64_t id, client_done done, void *arg);
-/* Asks for a directory's names before anybody waits for them, unless they are on their way or no replica answers. */
-void client_subscribe_ahead(struct client *client, uint64_t id);
+/* Asks for names or content before anybody waits for them, unless they are on their way or no replica answers. */
+void client_subscribe_ahead(struct client *client, enum subscription_kind kind, uint64_t id);
+/* Returns whether anything of this znode is on its way. */
+bool client_awaits(struct client *client, uint64_t id);
 
 /* Of a view, from `idle`: these znodes need not be told of any more; `unused` says whether that is still so, while
  * nobody reads the tree (`changing`). */

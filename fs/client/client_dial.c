@@ -102,13 +102,17 @@ static bool is_silent(struct client *client, uint64_t now_ms)
 
 /* Only a trial shows whether the thin part of the link is at the server or here. A move loads the view again, so it
  * must be able to save more than that. If a majority of the servers is no better, the client stays. */
-static bool begins_trial(struct client *client, const struct link_load *load, uint64_t now_ms)
+static bool begins_trial(struct client *client, const struct link_load *load, bool is_behind, uint64_t now_ms)
 {
     if (now_ms - client->trial_ms >= CLIENT_TRIALS_MS)
         client->trials = 0;
-    if (load->delay_ms < LIMIT_SLOW_MS + number_min(2 * load->empty_ms, LIMIT_SLOW_MS) ||
-        client->trials >= client->servers.count / 2 ||
-        link_queued_bytes(dial_link(client->dial)) <= LIMIT_CREDIT_BYTES + state_view_bytes(client->tree.state))
+    if (!is_behind)
+        client->current_bytes = load->received_bytes;
+    const bool sends_late = load->delay_ms >= LIMIT_SLOW_MS + number_min(2 * load->empty_ms, LIMIT_SLOW_MS);
+    const uint64_t late_bytes =
+        (sends_late ? link_queued_bytes(dial_link(client->dial)) : 0) + load->received_bytes - client->current_bytes;
+    if (client->trials >= client->servers.count / 2 ||
+        late_bytes <= LIMIT_FRAME_BYTES + state_view_bytes(client->tree.state))
         return false;
     client->trials++;
     client->trial_ms = now_ms;
@@ -126,7 +130,7 @@ static bool serves_badly(struct client *client, uint64_t now_ms)
         client->bulk_ms = now_ms;
     }
     const enum learner_service service = client->up ? learner_service(client->learner) : LEARNER_SERVED_WELL;
-    return service == LEARNER_REPLICA_LAGS || begins_trial(client, &load, now_ms) ||
+    return service == LEARNER_REPLICA_LAGS || begins_trial(client, &load, service != LEARNER_SERVED_WELL, now_ms) ||
            (service == LEARNER_ANSWERS_LATE && now_ms - client->bulk_ms >= CLIENT_SILENCE_MS);
 }
 

@@ -82,6 +82,7 @@ struct client {
     uint64_t watched_ms;          /* when that was */
     uint64_t received, silent_ms; /* of the link that is up: genuine frames; own running time since the last */
     uint64_t bulk_bytes, bulk_ms; /* what that link had carried when it last was busy, and when that was */
+    uint64_t current_bytes;       /* what that link had brought when the tree last was current */
     uint64_t trials, trial_ms;    /* the servers that were left for a thin link, and when the last one was */
 
     pthread_mutex_t mutex;

@@ -2,7 +2,9 @@
  *
  * The client subscribes to all that the old view has, and requests the changes that it has missed. When the last answer
  * has come, the new view may show that more is needed: a kept path leads elsewhere, or a file has come without its
- * content. The client then asks again. When nothing more is needed, the new view takes the old one's place. */
+ * content. The client then asks again. When nothing more is needed, the new view takes the old one's place.
+ *
+ * Content that has not changed is not sent again: the new view shares it with the old one. */
 #include <stdlib.h>
 
 #include "fs/client/client_internal.h"
@@ -11,6 +13,7 @@
 
 /* A tree that changes faster than it is loaded must not keep the new view back for ever. */
 enum { LOAD_ROUNDS = 256 };
+enum { HELD_LEAST_BYTES = 64 }; /* Less content is not worth naming. */
 
 /* --- the first round --- */
 
@@ -71,6 +74,25 @@ static void find_asks(struct client *client, struct asks *asks)
     free(below.list);
 }
 
+/* Lists the files whose content the old view has, the large ones first. `ids` has room for LIMIT_HELD_FILES. */
+static size_t find_held(const struct state *old, uint64_t *ids)
+{
+    const struct node *node;
+    struct node_stat stat;
+    size_t count = 0;
+    for (int large = 1; large >= 0; large--) {
+        for (uint64_t cursor = 0; count < LIMIT_HELD_FILES && (node = state_each_node(old, &cursor)) != NULL;) {
+            if (node_has_names(node) || node_is_large_file(node) != large || data_is_absent(node_data(node)) ||
+                data_size(node_data(node)) < HELD_LEAST_BYTES)
+                continue;
+            node_stat(node, &stat);
+            if (!stat.withheld)
+                ids[count++] = stat.id;
+        }
+    }
+    return count;
+}
+
 /* Sends a round of subscribe requests. The last one is numbered, so its answer marks the end of the round. The caller
  * holds the mutex. */
 static void send_round(struct client *client, struct asks *asks, enum subscription_kind kind, uint64_t id)
@@ -78,7 +100,12 @@ static void send_round(struct client *client, struct asks *asks, enum subscripti
     struct client_view *view = &client->view;
     asks_add(asks, kind, id, "");
     asks->list[asks->count - 1].number = view->last_number = ++view->asked;
-    client_view_send(client, asks->list, asks->count);
+    const struct state *old = client->tree.state;
+    uint64_t *held = mem_alloc(LIMIT_HELD_FILES * sizeof *held);
+    const size_t count = view->rounds == 0 ? find_held(old, held) : 0;
+    client_view_send_with(client, asks->list, asks->count,
+                          (struct message_subscribe){.held = held, .held_count = count, .held_zxid = state_zxid(old)});
+    free(held);
 }
 
 /* Returns the zxid after which the client wants its missed changes, or 0 for none. A saved view wants none, because it
@@ -102,9 +129,9 @@ void client_view_begin(struct client *client, bool knows_content)
     view->installed = 0;
     find_asks(client, &asks);
     pthread_mutex_lock(&client->mutex);
-    view->can_fetch = false; /* The loading relies on answers in order. */
+    view->can_fetch = view->can_spare = false; /* The loading relies on answers in order. */
     for (struct subscribe_wait *wait = view->waits; wait != NULL; wait = wait->next) {
-        if (wait->ask.kind == SUBSCRIBE_FETCH)
+        if (wait->ask.kind == SUBSCRIBE_FETCH || wait->ask.kind == SUBSCRIBE_NEXT_CONTENT)
             wait->ask.kind = SUBSCRIBE_CONTENT;
         if (wait->next != NULL && wait->next->ask.number == wait->ask.number)
             continue;
@@ -163,8 +190,11 @@ static bool ask_for_more(struct client *client)
          asks.count < LIMIT_SUBSCRIPTIONS / 2 && (node = state_each_node(view->loading, &cursor)) != NULL;)
         if (data_is_absent(node_data(node)) && had_content(client, node_own_id(node)))
             asks_add(&asks, SUBSCRIBE_CONTENT, node_own_id(node), "");
-    const bool more = asks.count > 0;
     pthread_mutex_lock(&client->mutex);
+    for (size_t i = 0; i < view->next_content_count; i++)
+        if ((node = state_node(view->loading, view->next_contents[i])) != NULL && data_is_absent(node_data(node)))
+            asks_add(&asks, SUBSCRIBE_CONTENT, view->next_contents[i], "");
+    const bool more = asks.count > 0;
     if (more)
         send_round(client, &asks, SUBSCRIBE_NODE, ROOT_ID);
     pthread_mutex_unlock(&client->mutex);
@@ -176,7 +206,9 @@ int client_view_load(struct client *client, struct bytes records)
 {
     struct client_view *view = &client->view;
     const struct view_step *step = &view->step;
+    view->step.held = client->tree.state;
     const int code = view_install(view->loading, records, &view->step);
+    view->step.held = NULL;
     if (code != ERR_OK)
         return code;
     client_note_progress(client, state_names_here(view->loading), 0);
@@ -187,7 +219,7 @@ int client_view_load(struct client *client, struct bytes records)
     struct state *loaded = view->loading;
     view->loading = NULL;
     pthread_mutex_lock(&client->mutex);
-    view->can_fetch = state_version(loaded) >= STATE_VERSION_PIECES;
+    client_view_follow(view, loaded);
     pthread_mutex_unlock(&client->mutex);
     client_show(client, loaded);
     missed_free(&view->missed);

@@ -71,12 +71,31 @@ static void ask_as_of_old(struct subscribe_item *ask)
         *ask = (struct subscribe_item){.kind = SUBSCRIBE_NODE, .id = ROOT_ID, .path = {"", 0}, .number = ask->number};
 }
 
-void client_view_send(struct client *client, struct subscribe_item *asks, size_t count)
+void client_view_send_with(struct client *client, struct subscribe_item *asks, size_t count,
+                           struct message_subscribe message)
 {
+    message.list = asks;
+    message.count = count;
     for (size_t i = 0; i < count && !client->view.knows_content; i++)
         ask_as_of_old(&asks[i]);
     if (client->view.attached)
-        client_send(client, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {asks, count}});
+        client_send(client, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = message});
+}
+
+void client_view_send(struct client *client, struct subscribe_item *asks, size_t count)
+{
+    client_view_send_with(client, asks, count, (struct message_subscribe){0});
+}
+
+void client_view_follow(struct client_view *view, const struct state *state)
+{
+    view->can_fetch = state_version(state) >= STATE_VERSION_PIECES;
+    view->can_spare = state_version(state) >= STATE_VERSION_SPARING;
+    for (size_t i = view->next_content_count; i-- > 0;) {
+        const struct node *file = state_node(state, view->next_contents[i]);
+        if (file == NULL || !data_is_absent(node_data(file)))
+            view->next_contents[i] = view->next_contents[--view->next_content_count];
+    }
 }
 
 /* --- waiting for answers --- */
@@ -189,6 +208,11 @@ void client_subscribe(struct client *client, enum subscription_kind kind, uint64
     const bool has_successor =
         (kind == SUBSCRIBE_CONTENT || kind == SUBSCRIBE_FETCH) && find_successor(client, id, name, &successor);
     pthread_mutex_lock(&client->mutex);
+    if (kind == SUBSCRIBE_NEXT_CONTENT && client->view.can_spare &&
+        client->view.next_content_count < LIMIT_NEXT_CONTENTS)
+        client->view.next_contents[client->view.next_content_count++] = id;
+    else if (kind == SUBSCRIBE_NEXT_CONTENT)
+        kind = SUBSCRIBE_FETCH;
     if (kind == SUBSCRIBE_FETCH &&
         (!client->view.can_fetch || find_joinable(&client->view, SUBSCRIBE_CONTENT, id) != NULL))
         kind = SUBSCRIBE_CONTENT;
@@ -206,12 +230,22 @@ void client_subscribe(struct client *client, enum subscription_kind kind, uint64
         done(arg, &(struct result){.code = ERR_OUTCOME_UNKNOWN});
 }
 
-void client_subscribe_ahead(struct client *client, uint64_t id)
+bool client_awaits(struct client *client, uint64_t id)
+{
+    pthread_mutex_lock(&client->mutex);
+    const struct subscribe_wait *wait = client->view.waits;
+    while (wait != NULL && wait->ask.id != id)
+        wait = wait->next;
+    pthread_mutex_unlock(&client->mutex);
+    return wait != NULL;
+}
+
+void client_subscribe_ahead(struct client *client, enum subscription_kind kind, uint64_t id)
 {
     pthread_mutex_lock(&client->mutex);
     if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
-        find_joinable(&client->view, SUBSCRIBE_NAMES, id) == NULL)
-        request_subscription(client, SUBSCRIBE_NAMES, id, NULL);
+        find_joinable(&client->view, kind, id) == NULL)
+        request_subscription(client, kind, id, NULL);
     pthread_mutex_unlock(&client->mutex);
 }
 
@@ -406,7 +440,7 @@ static void announce_step(struct client *client)
         entry.number = step->number;
         result = step->result;
     }
-    client->view.can_fetch = state_version(state) >= STATE_VERSION_PIECES;
+    client_view_follow(&client->view, state);
     learner_applied(client->learner, clock_boot_ms(), &entry, &result, &client->output);
     client_finish_call(client);
     for (size_t i = 0; i < step->answer_count; i++)
@@ -446,6 +480,8 @@ static int take_live_step(struct client *client, struct bytes records)
     pthread_rwlock_unlock(&client->tree.lock);
     if (code == ERR_OK && step->relinked_count > 0 && events->relinked != NULL)
         events->relinked(events->arg, step->relinked, step->relinked_count);
+    if (code == ERR_OK && step->last_id != 0 && events->last_content != NULL)
+        events->last_content(events->arg, step->last_id, step->last_content);
     if (events->changed != NULL)
         events->changed(events->arg, code == ERR_OK && step->changes.count > 0 ? &step->changes : NULL);
     if (code != ERR_OK)

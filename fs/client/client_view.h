@@ -43,6 +43,10 @@ struct client_view {
     /* The client's mutex protects these fields. */
     struct subscribe_wait *waits; /* Sorted by number. */
     uint64_t asked;               /* The number of the newest subscribe request. */
+    /* The files of SUBSCRIBE_NEXT_CONTENT. The next link knows nothing of that request, and fetches their content. */
+    uint64_t next_contents[LIMIT_NEXT_CONTENTS];
+    size_t next_content_count;
+    bool can_spare;     /* The view of this link is loaded, and has STATE_VERSION_SPARING. */
     bool attached;      /* The link leads to a replica that serves views, so subscribe requests are sent at once. */
     bool can_fetch;     /* The view of this link is loaded, and has STATE_VERSION_PIECES. */
     bool knows_content; /* The replica can send a file without its content, as its ATTACHED message said. */
@@ -57,6 +61,11 @@ void client_view_take(struct client *client, struct bytes records);
 /* Sends subscribe requests, with the mutex held. For a replica of an earlier release, each kind is changed to one that
  * the replica knows. */
 void client_view_send(struct client *client, struct subscribe_item *asks, size_t count);
+/* Does the same, and takes the held files from `message`. */
+void client_view_send_with(struct client *client, struct subscribe_item *asks, size_t count,
+                           struct message_subscribe message);
+/* Notes what the replica of a loaded view can be asked for, and which next contents have come. The mutex is held. */
+void client_view_follow(struct client_view *view, const struct state *state);
 /* Completes the waits that the answer with this number covers. The mutex is not held. */
 void client_view_answered(struct client *client, uint64_t number);
 

@@ -102,6 +102,9 @@
 #define LIMIT_WHOLE_DIRECTORY_BYTES (4u * MIB)    /* in a larger directory, large files are fetched at open */
 #define LIMIT_LISTED_CONTENT_BYTES  (128u * KIB)  /* and so they are if they have more content together */
 #define LIMIT_UNDIVIDED_BYTES       (256u * KIB)  /* more content is fetched in pieces, between other records */
+#define LIMIT_HELD_FILES            65536u        /* files whose content a client keeps across a reconnect */
+#define LIMIT_PINNED_FETCHES        8u   /* waiting fetches of one client that outlive the removal of their file */
+#define LIMIT_NEXT_CONTENTS         256u /* files that a client truncates at once without having their content */
 
 /* Sessions. */
 #define LIMIT_SESSION_TIMEOUT_MIN_MS  1000u

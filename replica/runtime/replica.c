@@ -41,7 +41,7 @@ static uint64_t receive(struct replica *replica)
 {
     bool more = false; /* It is ignored, because the descriptors stay readable. */
     uint64_t due_ms = UINT64_MAX;
-    slow_parts_tell_disk(replica);
+    log_sync_tell_zab(replica);
     if (replica->ensemble.mesh) {
         due_ms = mesh_run(replica->ensemble.mesh, clock_ms(), RECEIVE_BUDGET, &more);
         slow_parts_hear_pieces(replica);
@@ -105,6 +105,7 @@ static void on_tick(uv_timer_t *timer)
             due_run(replica, now_ms);
     }
     clocks_look(replica, now_ms);
+    slow_parts_look(replica);
     ensemble_look(replica, now_ms);
     saved_members_tick(replica, now_ms);
     tree_room_look(replica);

@@ -24,6 +24,7 @@
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
+    STATE_VERSION_SPARING = 15, /* SUBSCRIBE_NEXT_CONTENT, VIEW_LAST_CONTENT, and bodies without a draft */
     STATE_VERSION = 15,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,

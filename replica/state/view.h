@@ -47,6 +47,7 @@ enum view_record {
     /* u64 offset, bytes: continues the content that the view assembles. Offset 0 discards the earlier pieces. Only
      * after a SUBSCRIBE_FETCH. */
     VIEW_PIECE = 21,
+    VIEW_LAST_CONTENT = 22, /* u64 id: the pieces are the content of this file, which was removed during its fetch */
 };
 
 #define VIEW_SHELF_ID LIMIT_NODE_ID
@@ -61,6 +62,7 @@ enum view_content {
     VIEW_ABSENT = 3,    /* No data is sent, and the view stores a placeholder. */
     VIEW_ASSEMBLED = 4, /* As VIEW_PATCHED, but the patch applies to the content of the VIEW_PIECE records. */
     VIEW_DRAFTED = 5, /* No data is sent. The data is the body of the request that the step answers (view_step.body). */
+    VIEW_HELD = 6,    /* No data is sent. The file has the same data in the view of the last link (view_step.held). */
 };
 
 /* Data that belongs between the bytes of a buffer, before the byte `at`. */
@@ -115,7 +117,7 @@ struct touches {
     struct view_bytes lock_records;
     struct {
         uint64_t session, number, size, hash;
-    } body; /* of the entry's draft; the session is 0 if the entry had none */
+    } body; /* of the entry's request; the session is 0 if the entry had none */
 };
 /* Makes each successful entry add to *touches, which the caller clears between entries. NULL stops the recording. */
 void state_watch(struct state *state, struct touches *touches);
@@ -188,8 +190,11 @@ struct view_step {
     struct data
         *body; /* The caller sets it to the body of the request that view_step_number names, or NULL. Borrowed. */
     struct leaving *leaving; /* The caller sets it if the mount ever unsubscribes (replica/view/leaving.h). Borrowed. */
-    struct changes changes;  /* cleared by each view_install */
-    bool answered;           /* `result` is set, and answers the session's request `number`. */
+    const struct state *held;  /* The caller sets it to the old view while a new one is loaded, or to NULL. Borrowed. */
+    uint64_t last_id;          /* the file of a VIEW_LAST_CONTENT, or 0 */
+    struct data *last_content; /* counted */
+    struct changes changes;    /* cleared by each view_install */
+    bool answered;             /* `result` is set, and answers the session's request `number`. */
     uint64_t number;
     struct result result;
     uint64_t *answers; /* the numbers of the VIEW_ANSWER records */

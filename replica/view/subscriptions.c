@@ -188,6 +188,7 @@ static void pass_on_use(struct subscriptions *subscriptions, const struct change
         for (size_t j = 0; span && j < span->count; j++) {
             struct recipient *recipient = &subscriptions->recipients[span->from + j];
             recipient->needs_content |= subscriber_uses_content(recipient->subscriber, change->id);
+            subscriber_unpin(recipient->subscriber, change->id);
         }
     }
 }
@@ -364,8 +365,23 @@ static void expect_listings(struct subscriptions *subscriptions, const struct st
     }
 }
 
-static void write_arrivals(struct subscriptions *subscriptions, const struct state *state, uint64_t session)
+static bool only_appends(const struct request *request)
 {
+    const bool is_multi = request->kind == OP_MULTI;
+    for (size_t i = 0; i < (is_multi ? request->multi.count : 1); i++) {
+        const struct request *op = is_multi ? &request->multi.ops[i] : request;
+        for (size_t j = 0; op->kind == OP_WRITE && j < op->write.count; j++)
+            if (op->write.edits[j].kind != EDIT_APPEND)
+                return false;
+    }
+    return true;
+}
+
+static void write_arrivals(struct subscriptions *subscriptions, const struct state *state, const struct entry *entry)
+{
+    const uint64_t session = entry->session;
+    const bool appends = only_appends(&entry->request);
+    subscriptions_note_body(subscriptions, entry);
     expect_listings(subscriptions, state);
     subscriptions->ordered = 0;
     const bool far = moves_a_directory(&subscriptions->touches);
@@ -377,9 +393,9 @@ static void write_arrivals(struct subscriptions *subscriptions, const struct sta
         subscriptions->record_of = NULL;
         for (size_t j = 0; touched->is && j < subscriptions->spans[index].count; j++) {
             struct recipient recipient = subscriptions->recipients[subscriptions->spans[index].from + j];
-            /* A mount that creates or writes a file has it open. */
-            recipient.needs_content |=
-                (!touched->was || touched->written) && session && recipient.subscriber->session == session;
+            /* A mount that creates or writes a file has it open, but an appender needs no content. */
+            recipient.needs_content |= (!touched->was || (touched->written && !appends)) && session &&
+                                       recipient.subscriber->session == session;
             check_reach(subscriptions, state, &recipient, touched);
             write_arrival(subscriptions, state, &recipient, touched, session);
         }
@@ -507,6 +523,7 @@ static void write_shown(struct subscriptions *subscriptions, struct subscriber *
     subscriber_show_change(subscriber, state, moments, changes, index, &subscriptions->shown);
     for (size_t i = 0; i < subscriptions->shown.count; i++)
         view_write_change(subscriber_step(subscriptions, subscriber), &subscriptions->shown.list[i]);
+    subscriber_show_places(subscriptions, subscriber, state, subscriptions->shown.list, subscriptions->shown.count);
     subscriber_reveal(subscriptions, subscriber, state);
 }
 
@@ -529,6 +546,8 @@ static void write_changes(struct subscriptions *subscriptions, const struct stat
             else
                 view_append(subscriber_step(subscriptions, subscriber),
                             (struct bytes){subscriptions->record.at, subscriptions->record.len});
+            if (!subscriber->limited)
+                subscriber_show_places(subscriptions, subscriber, state, change, count);
         }
         subscriptions->recipient_count = span.from;
     }
@@ -572,7 +591,7 @@ static void write_steps(struct subscriptions *subscriptions, const struct state 
          * ones, since a removed node may be the directory they were in. */
         write_departures(subscriptions, VIEW_LIFT);
         write_departures(subscriptions, VIEW_GONE);
-        write_arrivals(subscriptions, state, entry->session);
+        write_arrivals(subscriptions, state, entry);
         write_hidden(subscriptions, state, &moments);
     }
     subscriptions_check_indirect(subscriptions, state);

@@ -92,6 +92,10 @@ int subscriber_ask_missed(struct subscriber *subscriber, uint64_t zxid, const st
                           uint64_t number);
 /* Works like subscriber_ask for SUBSCRIBE_FETCH. */
 int subscriber_fetch(struct subscriber *subscriber, const struct state *state, uint64_t id, uint64_t number);
+/* From now on each change comes with the directories that it names, so that the client can print its paths. */
+void subscriber_want_places(struct subscriber *subscriber);
+/* Notes which content the client has kept from its last link. Call it before the items of the message are asked for. */
+void subscriber_hold(struct subscriber *subscriber, const struct message_subscribe *subscribe);
 void subscriber_unsubscribe(struct subscriptions *subscriptions, struct subscriber *subscriber,
                             const struct state *state, uint64_t id);
 /* Stops sending a file's content. `installed` is message_unsubscribe.content_at. */

@@ -2,6 +2,7 @@
  *
  * One record with all the content would hold up every result and listing behind it. The pieces are of one version,
  * which the view assembles beside its tree. The file's record follows, with a patch if the file has changed meanwhile.
+ * If the file is removed meanwhile, the open that waits for it still gets that version.
  */
 #include "proto/base/memory.h"
 #include "replica/view/subscriptions_internal.h"
@@ -15,21 +16,32 @@ int subscriber_fetch(struct subscriber *subscriber, const struct state *state, u
         return ERR_TOO_MANY;
     struct fetch *fetch = mem_alloc(sizeof *fetch);
     *fetch = (struct fetch){.id = id, .number = number};
+    if (subscriber->fetch_count < LIMIT_PINNED_FETCHES && subscriber->version >= STATE_VERSION_SPARING &&
+        !subscriber_withholds(subscriber, state, file))
+        fetch->data = data_ref((struct data *)node_data(file));
     DL_APPEND(subscriber->fetches, fetch);
     subscriber->fetch_count++;
     return ERR_OK;
 }
 
-/* Returns whether pieces are left. */
+void subscriber_unpin(struct subscriber *subscriber, uint64_t id)
+{
+    for (struct fetch *fetch = subscriber->fetches; fetch; fetch = fetch->next)
+        fetch->ends_with_file |= fetch->id == id;
+}
+
+/* Returns whether pieces are left. `file` is NULL if it was removed. */
 static bool write_next_piece(struct view_bytes *step, struct fetch *fetch, const struct node *file)
 {
-    if (fetch->sent == 0)
+    if (fetch->sent == 0 && file) {
+        data_unref(fetch->data);
         fetch->data = data_ref((struct data *)node_data(file));
+    }
     fetch->sent += view_write_piece(step, fetch->data, fetch->sent, SUBSCRIBER_PIECE_BYTES);
     return fetch->sent < data_size(fetch->data);
 }
 
-/* The fetch ends early if the file is gone or withheld, or if another record has brought its content. */
+/* The fetch ends early if the file is withheld, or if another record has brought its content. */
 static void continue_fetch(struct subscriptions *subscriptions, struct subscriber *subscriber,
                            const struct state *state, struct fetch *fetch)
 {
@@ -39,8 +51,13 @@ static void continue_fetch(struct subscriptions *subscriptions, struct subscribe
         if (!subscriber_withholds(subscriber, state, file) && write_next_piece(step, fetch, file))
             return;
         subscriber_want_content(subscriber, fetch->id);
-        subscriber_write_content(subscriptions, subscriber, state, file, fetch->data);
+        subscriber_write_content(subscriptions, subscriber, state, file, fetch->sent ? fetch->data : NULL);
+    } else if (!file && fetch->data && !fetch->ends_with_file && subscriber->version >= STATE_VERSION_SPARING) {
+        if (write_next_piece(step, fetch, NULL))
+            return;
+        view_write_id(step, VIEW_LAST_CONTENT, fetch->id);
     }
+    subscriber_unpin(subscriber, fetch->id);
     if (fetch->sent > 0) /* The view can free the pieces. */
         view_write_piece(step, NULL, 0, 0);
     if (fetch->number)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "replica/state/apply/request_fields.h"
 #include "replica/view/subscriptions_internal.h"
 
 struct sent_file {
@@ -60,6 +62,50 @@ void subscriber_forget_files(struct subscriber *subscriber)
 {
     while (subscriber->files)
         subscriber_forget_file(subscriber, subscriber->files->id);
+    subscriber_forget_held(subscriber);
+}
+
+/* --- what the mount has already --- */
+
+void subscriber_forget_held(struct subscriber *subscriber)
+{
+    free(subscriber->held.ids);
+    subscriber->held = (struct held_files){0};
+}
+
+void subscriber_hold(struct subscriber *subscriber, const struct message_subscribe *subscribe)
+{
+    if (subscribe->held_count == 0 || subscribe->count == 0)
+        return;
+    subscriber_forget_held(subscriber);
+    subscriber->held =
+        (struct held_files){mem_copy(subscribe->held, subscribe->held_count * sizeof(uint64_t)), subscribe->held_count,
+                            subscribe->held_zxid, subscribe->list[subscribe->count - 1].number};
+    qsort(subscriber->held.ids, subscriber->held.count, sizeof(uint64_t), number_compare);
+}
+
+static bool has_from_last_link(const struct held_files *held, const struct node *file)
+{
+    struct node_stat stat;
+    if (held->count == 0)
+        return false;
+    node_stat(file, &stat);
+    return stat.mzxid <= held->zxid && bsearch(&stat.id, held->ids, held->count, sizeof stat.id, number_compare);
+}
+
+void subscriptions_note_body(struct subscriptions *subscriptions, const struct entry *entry)
+{
+    struct touches *touches = &subscriptions->touches;
+    struct subscriber *sender;
+    HASH_FIND(hh, subscriptions->by_session, &entry->session, sizeof entry->session, sender);
+    if (!sender || sender->version < STATE_VERSION_SPARING || touches->body.session || touches->count == 0)
+        return;
+    struct data *body = request_new_body(&entry->request);
+    touches->body.session = body ? entry->session : 0;
+    touches->body.number = entry->number;
+    touches->body.size = data_size(body);
+    touches->body.hash = data_hash(body);
+    data_unref(body);
 }
 
 /* --- what the mount asks for --- */
@@ -157,7 +203,7 @@ static bool needs_content(struct subscriptions *subscriptions, const struct subs
     return sent->has_content || sent->owed || (arrives && comes_whole(subscriptions, subscriber, state, name));
 }
 
-/* Returns whether the file's content is what the subscriber's own mount has just sent as the body of a draft. */
+/* Returns whether the file's content is what the subscriber's own mount has just sent as a body. */
 static bool is_own_body(const struct subscriptions *subscriptions, const struct subscriber *subscriber,
                         const struct node *file)
 {
@@ -175,20 +221,25 @@ static enum view_content choose_content(struct subscriptions *subscriptions, str
     struct sent_file *sent = find_file(subscriber, node_own_id(file));
     const bool had = sent ? sent->has_content && !sent->owed && !VIEW_BUG(CONTENT_AGAIN)
                           : news && subscriber_had_data(subscriber, state, news);
-    const bool needs = needs_content(subscriptions, subscriber, state, name, sent, news);
+    const bool is_held = !had && !news && has_from_last_link(&subscriber->held, file);
+    const bool comes = needs_content(subscriptions, subscriber, state, name, sent, news), needs = comes || is_held;
     const bool written = news && news->touched->written;
-    const enum view_content content = !needs ? VIEW_ABSENT : !had ? VIEW_WHOLE : written ? VIEW_PATCHED : VIEW_KEPT;
+    const enum view_content content = is_held   ? VIEW_HELD
+                                      : !needs  ? VIEW_ABSENT
+                                      : !had    ? VIEW_WHOLE
+                                      : written ? VIEW_PATCHED
+                                                : VIEW_KEPT;
     if (!node_is_large_file(file) && !node_next_name(file)) {
         subscriber_forget_file(subscriber, node_own_id(file));
         return content;
     }
     sent = sent ? sent : add_file(subscriber, node_own_id(file));
     set_has_content(subscriber, sent, needs);
-    sent->used |= news && news->recipient->needs_content;
+    sent->used |= news ? news->recipient->needs_content : is_held && !comes;
     sent->owed = false;
     /* A view that has just dropped the content ignores a patch. */
     const bool is_drafted = needs && news && is_own_body(subscriptions, subscriber, file);
-    if (is_drafted || content == VIEW_WHOLE ||
+    if (is_drafted || is_held || content == VIEW_WHOLE ||
         (content == VIEW_PATCHED && !view_patch_pays(file, news->touched->before)))
         sent->content_at = subscriber_written(subscriber);
     return is_drafted ? VIEW_DRAFTED : content;

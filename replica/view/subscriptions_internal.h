@@ -34,8 +34,17 @@ struct subscribed_node {
 struct fetch {
     struct fetch *prev, *next;
     uint64_t id, number;
-    struct data *data; /* counted; NULL until the first piece */
-    size_t sent;       /* bytes */
+    struct data *data;   /* counted; NULL until the first piece, unless the version was pinned before */
+    size_t sent;         /* bytes */
+    bool ends_with_file; /* The view has got this content already, or that of the file which has replaced it. */
+};
+
+/* The content that a client still has from its last link (struct message_subscribe). */
+struct held_files {
+    uint64_t *ids; /* owned and sorted */
+    size_t count;
+    uint64_t zxid;
+    uint64_t number; /* They count until this request is answered. */
 };
 
 /* A pending listing. */
@@ -79,6 +88,8 @@ struct subscriber {
     size_t job_count;
     struct fetch *fetches; /* a utlist */
     size_t fetch_count;
+    struct held_files held;
+    bool wants_places;      /* as subscriber_want_places sets it */
     uint64_t way;           /* the last directory for which subscriber_write_way wrote records */
     size_t ahead;           /* bytes that may still be prefetched */
     struct view_bytes owed; /* records that are not sent yet, from `sent` on */
@@ -277,6 +288,11 @@ bool subscriber_uses_content(const struct subscriber *subscriber, uint64_t id);
 /* Notes that the view no longer has the file. Any other id is ignored. */
 void subscriber_forget_file(struct subscriber *subscriber, uint64_t id);
 void subscriber_forget_files(struct subscriber *subscriber);
+void subscriber_forget_held(struct subscriber *subscriber);
+/* Fills in touches.body for a request that has come without a draft, if its sender keeps the body. */
+void subscriptions_note_body(struct subscriptions *subscriptions, const struct entry *entry);
+/* Lets the fetches of this file end with the file (subscriptions_fetch.c). */
+void subscriber_unpin(struct subscriber *subscriber, uint64_t id);
 
 /* --- subscriptions_missed.c --- */
 
@@ -299,6 +315,9 @@ void subscriber_note_unsubscribed(struct subscriber *subscriber, uint64_t id);
 /* Works like subscriber_make_known for the directory of a node, unless the view has the node in the shelf. */
 void subscriber_add_place(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                           const struct node *node);
+/* Sends the directories that the changes name, if the subscriber wants them. */
+void subscriber_show_places(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, const struct change *changes, size_t count);
 /* Subscribes to a znode by itself and writes its record, if the subscriber may have it. */
 void subscriber_add_node(struct subscriptions *subscriptions, struct subscriber *subscriber, const struct state *state,
                          const struct node *node);

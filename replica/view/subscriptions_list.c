@@ -42,7 +42,8 @@ int subscriber_ask(struct subscriber *subscriber, enum subscription_kind kind, u
     const bool keeps = kind == SUBSCRIBE_KEEP;
     struct job job = {.kind = keeps ? SUBSCRIBE_ALL : kind, .id = id, .number = number, .keeps = keeps, .asked = true};
     /* The file may be replaced before the job runs, and the new file must then come with its content too. */
-    job.begun = kind == SUBSCRIBE_CONTENT && subscriber_want_content(subscriber, id);
+    job.begun =
+        (kind == SUBSCRIBE_CONTENT || kind == SUBSCRIBE_NEXT_CONTENT) && subscriber_want_content(subscriber, id);
     subscriber_add_job(subscriber, &job, false);
     return ERR_OK;
 }
@@ -90,6 +91,22 @@ void subscriber_add_place(struct subscriptions *subscriptions, struct subscriber
 {
     if (subscriber_visibility(subscriber, state, node, true) == VISIBLE_IN_PLACE)
         subscriber_make_known(subscriptions, subscriber, state, node_parent(state, node));
+}
+
+void subscriber_show_places(struct subscriptions *subscriptions, struct subscriber *subscriber,
+                            const struct state *state, const struct change *changes, size_t count)
+{
+    for (size_t i = 0; subscriber->wants_places && i < 2 * count; i++) {
+        const struct change *change = &changes[i / 2];
+        const struct node *directory = state_node(state, i % 2 ? change->to_parent : change->parent);
+        if (directory && change_is_of_tree(change) && !subscriber_may_not_read(subscriber, state, directory))
+            subscriber_make_known(subscriptions, subscriber, state, directory);
+    }
+}
+
+void subscriber_want_places(struct subscriber *subscriber)
+{
+    subscriber->wants_places = true;
 }
 
 void subscriber_keep_named(struct subscriptions *subscriptions, struct subscriber *subscriber,
@@ -354,6 +371,8 @@ bool subscriber_work(struct subscriptions *subscriptions, struct subscriber *sub
             break;
         if (job->number)
             view_write_id(subscriber_step(subscriptions, subscriber), VIEW_ANSWER, job->number);
+        if (job->number >= subscriber->held.number)
+            subscriber_forget_held(subscriber);
         end_job(subscriber, job);
     }
     subscriptions_end_steps(subscriptions, state, 0, 0);

@@ -309,6 +309,7 @@ static void write_entry(struct subscriptions *subscriptions, struct subscriber *
     shown->number = entry->number;
     if (shown->count)
         view_write_missed(subscriber_step(subscriptions, subscriber), shown);
+    subscriber_show_places(subscriptions, subscriber, after->state, shown->list, shown->count);
 }
 
 /* The subscription begins now, and not with its listing, so that no change falls between the missed ones and the later

@@ -31,7 +31,7 @@ static void skip_patch(struct reader *in)
     }
 }
 
-int view_read_node(const struct state *view, enum view_content content, struct data *body, struct reader *in,
+int view_read_node(const struct state *view, enum view_content content, const struct view_step *step, struct reader *in,
                    struct node **fresh, uint64_t *parent)
 {
     struct reader patch = *in;
@@ -44,8 +44,10 @@ int view_read_node(const struct state *view, enum view_content content, struct d
         return record_read_node(record, fresh, parent, &(size_t){0});
     }
     if (content == VIEW_DRAFTED)
-        return body != NULL ? record_read_node_with(record, body, fresh, parent) : ERR_CORRUPT;
-    const struct node *there = tree_entry(view, get_u64(in));
+        return step->body != NULL ? record_read_node_with(record, step->body, fresh, parent) : ERR_CORRUPT;
+    if (content == VIEW_HELD && step->held == NULL)
+        return ERR_CORRUPT;
+    const struct node *there = tree_entry(content == VIEW_HELD ? step->held : view, get_u64(in));
     struct data *data = content == VIEW_ASSEMBLED ? view->view_pieces : there != NULL ? there->attr.data : NULL;
     /* The replica may not know yet that this view has dropped the content. */
     if (content == VIEW_ABSENT || data_is_absent(data))

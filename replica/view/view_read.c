@@ -23,6 +23,7 @@ struct state *view_new(void)
 void view_step_free(struct view_step *step)
 {
     changes_free(&step->changes);
+    data_unref(step->last_content);
     free(step->answers);
     free(step->relinked);
     free(step->lifted);
@@ -283,7 +284,7 @@ static int take_node(struct state *view, struct reader *in, struct view_step *st
     uint64_t parent;
     const enum view_content content = get_u8(in);
     const uint32_t names = get_u32(in);
-    const int code = view_read_node(view, content, step->body, in, &fresh, &parent);
+    const int code = view_read_node(view, content, step, in, &fresh, &parent);
     return code == ERR_OK ? put_node(view, fresh, parent, names, step) : code;
 }
 
@@ -420,6 +421,11 @@ static int take_record(struct state *view, enum view_record kind, struct bytes p
         return record_read_principal(payload, view);
     case VIEW_NODE:
         return take_node(view, &in, step);
+    case VIEW_LAST_CONTENT:
+        step->last_id = get_u64(&in);
+        data_unref(step->last_content);
+        step->last_content = data_ref(view->view_pieces);
+        return in.bad ? ERR_CORRUPT : ERR_OK;
     case VIEW_PIECE:
         return view_take_piece(view, &in);
     case VIEW_LIFT:
@@ -521,6 +527,9 @@ int view_install(struct state *view, struct bytes records, struct view_step *ste
     step->answered = false;
     step->answer_count = step->relinked_count = 0;
     step->missed_end = false;
+    step->last_id = 0;
+    data_unref(step->last_content);
+    step->last_content = NULL;
     view_bytes_free(&step->missed);
     if (!read_position(view, records, step))
         return ERR_CORRUPT;

@@ -94,7 +94,7 @@ struct zab {
     bool has_slower_disk;
     uint64_t served_ms;      /* when it last led or followed */
     uint64_t stands_back_ms; /* until then its links count as too slow to lead */
-    uint64_t may_resign_ms;
+    uint64_t may_resign_ms, relinked_ms;
 
     /* Election. */
     uint64_t round;
@@ -170,7 +170,8 @@ void patience_tick(struct zab *zab);
 
 void slowness_send(const struct zab *zab, const struct peer *peer, struct zab_message *message);
 void slowness_receive(struct zab *zab, struct peer *peer, const struct zab_message *message);
-bool slowness_resigns(struct zab *zab);        /* If it returns true, the leader must step down. */
+bool slowness_resigns(struct zab *zab); /* If it returns true, the leader must step down. */
+void slowness_step_down(struct zab *zab);
 bool slowness_abstains(const struct zab *zab); /* The replica leaves the election to the others. */
 
 /* --- election.c --- */

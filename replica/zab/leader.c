@@ -232,6 +232,7 @@ static void receive_ack_new_leader(struct zab *zab, struct peer *peer, const str
  */
 void leader_step_down(struct zab *zab)
 {
+    slowness_step_down(zab);
     FOR_PEERS (zab, peer) {
         if (peer->fed)
             emit(zab, ZAB_UNFEED)->peer = peer->id;

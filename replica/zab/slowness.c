@@ -12,6 +12,7 @@ enum {
     /* A replica answers nothing while it saves an epoch or purges its log. That takes at most so many syncs. */
     BLOCKING_SYNCS = 6,
     ABSTAIN_MS = 5000,       /* If the others elect nobody within this time, the slow replica is needed after all. */
+    RELINK_MS = 3000,        /* A slow leader's links may be reset with its term, and are back within this time. */
     RESIGN_EVERY_MS = 60000, /* A slow leader that was needed tries again after this time. */
     STAND_BACK_MS = 300000,
 };
@@ -55,9 +56,13 @@ void zab_set_slow_link(struct zab *zab, uint32_t id, bool is_slow)
 static bool has_slow_links(const struct zab *zab)
 {
     struct tally tally = {.self = 1};
-    FOR_CONST_PEERS (zab, peer)
-        tally.peers[peer - zab->peers] = peer_counts(zab, peer) && !peer->is_slow_to && !peer->is_slow_from;
-    return quorum_reached(zab, &tally) == 0;
+    bool has_any = false;
+    FOR_CONST_PEERS (zab, peer) {
+        const bool is_slow = peer->is_slow_to || peer->is_slow_from;
+        tally.peers[peer - zab->peers] = peer_counts(zab, peer) && !is_slow;
+        has_any |= is_slow && peer->voter;
+    }
+    return has_any && quorum_reached(zab, &tally) == 0;
 }
 
 bool zab_had_slow_links(const struct zab *zab)
@@ -99,8 +104,12 @@ void slowness_receive(struct zab *zab, struct peer *peer, const struct zab_messa
 static bool others_suffice(const struct zab *zab)
 {
     struct tally tally = {0};
-    FOR_CONST_PEERS (zab, peer)
-        tally.peers[peer - zab->peers] = peer_counts(zab, peer) && !peer->stands_back;
+    const bool relinks = zab->role == ZAB_LOOKING && zab->run_ms < zab->relinked_ms;
+    FOR_CONST_PEERS (zab, peer) {
+        const bool is_there =
+            peer_counts(zab, peer) || (relinks && peer->voter && zab->run_ms - peer->heard_ms < ABSTAIN_MS);
+        tally.peers[peer - zab->peers] = is_there && !peer->stands_back;
+    }
     return quorum_reached(zab, &tally) > 0;
 }
 
@@ -109,11 +118,19 @@ bool slowness_resigns(struct zab *zab)
     if (zab->run_ms < zab->may_resign_ms || ZAB_BUG(SLOW_LEADER_STAYS) ||
         (!zab->has_slower_disk && !has_slow_links(zab)) || !others_suffice(zab))
         return false;
-    if (!zab->has_slower_disk)
-        zab->stands_back_ms = zab->run_ms + STAND_BACK_MS;
     zab->may_resign_ms = zab->run_ms + RESIGN_EVERY_MS;
     zab->served_ms = zab->run_ms;
     return true;
+}
+
+/* The followers may have left before the leader could resign. */
+void slowness_step_down(struct zab *zab)
+{
+    if (!has_slow_links(zab) && !zab->has_slower_disk)
+        return;
+    zab->relinked_ms = zab->run_ms + RELINK_MS;
+    if (!zab->has_slower_disk)
+        zab->stands_back_ms = zab->run_ms + STAND_BACK_MS;
 }
 
 bool slowness_abstains(const struct zab *zab)

@@ -188,7 +188,7 @@ struct link_load carrier_load(const struct cluster *cluster, unsigned end, unsig
     const struct link *link = carrier_link(cluster, end, other);
     struct link_load load = link ? __real_link_load(link) : (struct link_load){0};
     if (link && !is_open(&cluster->carriers->at[end][other]))
-        load.delay_ms = load.urgent_delay_ms = 0;
+        load.delay_ms = load.carrier_ms = 0;
     return load;
 }
 

@@ -132,13 +132,14 @@ static void play_slow_minority(struct scene *scene)
     const uint64_t first = chance(cluster, 700) ? find_leader(cluster) : pick(cluster, cluster->server_count);
     for (uint64_t left = pick_between(cluster, 1, cluster->server_count / 2); left-- > 0;) {
         const unsigned index = (unsigned)((first + cluster->server_count - left) % cluster->server_count);
+        scene->bound_ms += left ? BOUND_MS / 2 : 0; /* Each slow member may have to be found out in turn. */
         if (chance(cluster, 400))
             slow_down_disk(cluster, index, pick_scale(cluster, 40, 5000));
         else
             narrow_links(cluster, index, pick_scale(cluster, 300, 500000));
     }
     write_bulks(scene, pick(cluster, 3), LIMIT_DATA_BYTES / 2);
-    play(scene, SETTLE_MS);
+    play(scene, scene->bound_ms + BOUND_MS / 2);
     scene->bound_ms = SOONEST_BOUND_MS;
     play(scene, SETTLE_MS / 2);
 }

@@ -104,7 +104,7 @@ static void refusals(void **unused)
 static void out_of_turn(void **unused)
 {
     (void)unused;
-    const enum message_kind before[] = {MESSAGE_ENTRIES, MESSAGE_SYNCED, MESSAGE_HEARTBEAT_ACK, MESSAGE_SNAPSHOT_BEGIN};
+    const enum message_kind before[] = {MESSAGE_ENTRIES, MESSAGE_SYNCED, MESSAGE_SNAPSHOT_BEGIN};
     for (size_t i = 0; i < sizeof before / sizeof before[0]; i++) {
         struct rig rig = rig_new(false);
         rig_up(&rig);

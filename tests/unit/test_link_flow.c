@@ -180,13 +180,15 @@ static void small_messages_go_together(void **state)
     assert_int_equal(pair.replica.messages, 3);
     pair_assert_heard(&pair.replica, "three");
 
+    link_send(pair.client.link, message, FRAME_BODY_BYTES, relay_now_ms(pair.relay)); /* The link proves to be fast. */
+    pair_wait(100);
     frames = pair_frames();
     for (int i = 0; i < 500; i++) /* 15 of these go into a frame */
         link_send_more(pair.client.link, message, 1024);
     link_send_more(pair.client.link, message, FRAME_BODY_BYTES);
     pair_say(&pair.client, "last");
     pair_wait(100);
-    assert_int_equal(pair.replica.messages, 3 + 502);
+    assert_int_equal(pair.replica.messages, 4 + 502);
     pair_assert_heard(&pair.replica, "last");
     assert_in_range(pair_frames() - frames, 500 / 15 + 2, 500 / 15 + 30); /* the other end's acknowledgements as well */
     free(message);
@@ -279,9 +281,8 @@ static void no_more_is_sent_than_credit_allows(void **state)
         const uint64_t frames = pair_frames();
         for (int n = 0; n < 200 && link_queued_bytes(pair.replica.link) < 4 * MIB; n++)
             link_send(pair.replica.link, message, sizes[i], relay_now_ms(pair.relay));
-        const size_t piece = sizes[i] < FRAME_BODY_BYTES ? sizes[i] : FRAME_BODY_BYTES;
-        const uint64_t by_bytes = LIMIT_CREDIT_BYTES / piece;
-        assert_int_equal(pair_frames() - frames, by_bytes < LIMIT_CREDIT_MESSAGES ? by_bytes : 64);
+        assert_int_equal(pair_frames() - frames, LIMIT_CREDIT_MESSAGES);
+        assert_true(LIMIT_CREDIT_MESSAGES * THIN_PIECE_BYTES <= LIMIT_CREDIT_BYTES); /* A new link sends such pieces. */
         relay_cut_side(pair.relay, LINK_CLIENT, false);
     }
     free(message);

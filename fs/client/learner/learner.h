@@ -158,7 +158,7 @@ uint64_t learner_quiet_ms(const struct learner *learner);
 /* For so long that nothing new may wait for one. */
 bool learner_no_leader(const struct learner *learner);
 /* Returns whether there is a reason to try another replica. */
-enum learner_service { LEARNER_SERVED_WELL, LEARNER_REPLICA_LAGS, LEARNER_ANSWERS_LATE };
+enum learner_service { LEARNER_SERVED_WELL, LEARNER_REPLICA_LAGS, LEARNER_ANSWERS_LATE, LEARNER_FALLS_BEHIND };
 enum learner_service learner_service(const struct learner *learner);
 /* What learner_submit would say now, but for TOO_MANY. */
 int learner_writable(const struct learner *learner);

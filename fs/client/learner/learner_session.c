@@ -151,8 +151,11 @@ enum learner_service learner_service(const struct learner *learner)
         return LEARNER_SERVED_WELL;
     if (learner->replica_lags)
         return LEARNER_REPLICA_LAGS;
-    return learner->phase == ATTACHED && learner->late_ms >= LEARNER_ANSWER_MS ? LEARNER_ANSWERS_LATE
-                                                                               : LEARNER_SERVED_WELL;
+    if (learner->phase != ATTACHED)
+        return LEARNER_SERVED_WELL;
+    if (learner->late_ms >= LEARNER_ANSWER_MS)
+        return LEARNER_ANSWERS_LATE;
+    return lag_ms(&learner->behind, learner->now_ms) >= LIMIT_LAG_MS ? LEARNER_FALLS_BEHIND : LEARNER_SERVED_WELL;
 }
 
 void learner_beat(struct learner *learner, struct learner_output *output)

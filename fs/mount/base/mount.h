@@ -44,6 +44,7 @@ struct mount {
     struct cache *cache;            /* what the kernel may keep: cache.h */
     struct pages *pages;            /* drops of the kernel's cached pages: pages.h */
     struct unused *unused;          /* what nobody here uses: unused.h */
+    struct read_ahead *read_ahead;
     struct templates *templates;    /* names with tokens, for a moment after the create: template.h */
     struct backups *backups;        /* znodes that editors have just renamed: backups.h */
     struct holders *holders;        /* processes that hold something: holder.h */

@@ -1,7 +1,6 @@
 #include "fs/mount/cache/unused.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <sys/uio.h>
 #include <uthash.h>
@@ -18,16 +17,7 @@
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */
     PRUNED_AT_ONCE = 4096,
-    DOUBT_MS = 60000,     /* The kernel is assumed to have processed a reply after this long. */
-    WALK_PAUSE_MS = 1000, /* A thread that opens no directory for so long has ended its walk. */
-    WALK_LOOK = 256,      /* How many names are searched for the next directories. */
-};
-
-/* The thread that opened a directory last. */
-struct walker {
-    pid_t tid;
-    uint64_t directory, opened_ms;
-    unsigned steps; /* How often it has moved on to a sibling directory. */
+    DOUBT_MS = 60000, /* The kernel is assumed to have processed a reply after this long. */
 };
 
 struct ids {
@@ -51,15 +41,11 @@ struct unused {
     uint64_t asked_ms; /* When the inodes in doubt were last checked. */
     /* The view's size when memory last ran short. The size must double before the next attempt to evict. */
     uint64_t tried_bytes;
-    pthread_mutex_t lock; /* Protects `walker`. */
-    struct walker walker;
 };
 
 struct unused *unused_new(void)
 {
-    struct unused *unused = mem_new(sizeof *unused);
-    pthread_mutex_init(&unused->lock, NULL);
-    return unused;
+    return mem_new(sizeof(struct unused));
 }
 
 static void forget_all_needed(struct unused *unused)
@@ -75,51 +61,9 @@ static void forget_all_needed(struct unused *unused)
 void unused_free(struct unused *unused)
 {
     forget_all_needed(unused);
-    pthread_mutex_destroy(&unused->lock);
     free(unused->stale.list);
     free(unused->ahead.list);
     free(unused);
-}
-
-/* --- reading ahead --- */
-
-/* Returns whether `from` is a sibling of the directory, or lies below one. */
-static bool is_beside(const struct state *state, const struct node *directory, const struct node *from)
-{
-    while (from && node_parent(state, from) != node_parent(state, directory))
-        from = node_parent(state, from);
-    return from && from != directory;
-}
-
-/* Moves the walker to the directory. Returns how many of the following siblings it is likely to open. */
-static unsigned note_step(struct unused *unused, const struct state *state, const struct node *directory, pid_t tid)
-{
-    struct walker *walker = &unused->walker;
-    const uint64_t now_ms = clock_ms();
-    pthread_mutex_lock(&unused->lock);
-    const bool goes_on = walker->tid == tid && now_ms - walker->opened_ms < WALK_PAUSE_MS;
-    const bool beside = goes_on && is_beside(state, directory, state_node(state, walker->directory));
-    const unsigned steps = goes_on ? walker->steps : 0;
-    *walker = (struct walker){tid, node_own_id(directory), now_ms, steps + (beside && steps < WALK_AHEAD)};
-    pthread_mutex_unlock(&unused->lock);
-    return beside ? steps : 0;
-}
-
-void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid)
-{
-    uint64_t ids[WALK_AHEAD];
-    size_t count = 0;
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_is_view(state) ? state_node(state, directory) : NULL;
-    unsigned ahead = node && state_view_bytes(state) < mount->memory ? note_step(mount->unused, state, node, tid) : 0;
-    for (unsigned looked = 0; ahead && looked < WALK_LOOK && (node = node_next_sibling(node)); looked++) {
-        ahead -= node_has_names(node);
-        if (node_is_partial(node))
-            ids[count++] = node_own_id(node);
-    }
-    client_unlock(mount->client);
-    for (size_t i = 0; i < count; i++)
-        client_subscribe_ahead(mount->client, ids[i]);
 }
 
 /* --- changes by other hosts --- */
@@ -210,13 +154,25 @@ static void add_known(const struct mount *mount, uint64_t id, struct ids *known)
     free(versions);
 }
 
+/* With -o versions, the use of a cached file causes no request. So a few entries go first, and more only if nobody has
+ * looked those up again. */
+static size_t most_to_prune(const struct mount *mount, uint64_t directory)
+{
+    enum { FIRST_PRUNED = 32, GROWTH_BITS = 3, MOST_ROUNDS = 4 };
+    const uint32_t rounds =
+        mount->versions && !mount->unused->tried_bytes ? inodes_unused_rounds(mount->inodes, directory) : 0;
+    return rounds && rounds < MOST_ROUNDS ? (size_t)FIRST_PRUNED << GROWTH_BITS * (rounds - 1) : SIZE_MAX;
+}
+
 /* Adds a directory's entries and then the directory, because cached entries would keep it in the kernel's cache. */
 static void add_with_names(struct mount *mount, uint64_t directory, struct ids *known)
 {
     struct node_stat stat;
+    const size_t first = known->count, most = most_to_prune(mount, directory);
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_node(state, directory);
-    for (node = node ? node_first_child(node) : NULL; node; node = node_next_sibling(node)) {
+    for (node = node ? node_first_child(node) : NULL; node && known->count - first < most;
+         node = node_next_sibling(node)) {
         node_stat(node, &stat);
         add_known(mount, stat.id, known);
     }

@@ -1,9 +1,5 @@
-/* unused.h - the policy for directories that no local process uses. It decides which are read ahead, and from which the
- * mount unsubscribes, so that other hosts' changes to them cost this host nothing.
- *
- * With each listing a replica sends a little of what is below (SUBSCRIPTIONS_AHEAD_BYTES). A thread that goes from one
- * directory to its sibling again and again is walking the tree, so the next siblings are requested while it reads: one
- * more with each step, up to WALK_AHEAD.
+/* unused.h - the policy for directories that no local process uses. It decides from which the mount unsubscribes,
+ * so that other hosts' changes to them cost this host nothing.
  *
  * A directory stays subscribed as long as the kernel knows it, because a process may watch it. But after one `find` the
  * kernel knows everything, and it does not say what is watched. So after UNUSED_CHANGES changes by other hosts with no
@@ -14,20 +10,18 @@
  * A watch keeps only its own inode in the kernel, so the kernel may forget the directory of a watched file. Such a
  * directory stays subscribed too, for as long as the kernel knows one of its entries.
  *
- * All functions except unused_read_ahead run in the client thread, without a lock. */
+ * All functions run in the client thread, without a lock. */
 #ifndef PACT_UNUSED_H
 #define PACT_UNUSED_H
 
 #include "fs/mount/base/mount.h"
 
-enum { UNUSED_CHANGES = 16, WALK_AHEAD = 8 };
+enum { UNUSED_CHANGES = 16 };
 
 struct unused;
 
 struct unused *unused_new(void);
 void unused_free(struct unused *unused);
-/* Notes that thread `tid` opens a directory. Call it outside the gate and the tree's lock. */
-void unused_read_ahead(struct mount *mount, uint64_t directory, pid_t tid);
 /* Counts other hosts' changes, which the tree already shows. */
 void unused_changed(struct mount *mount, const struct changes *changes);
 /* Unsubscribes from what the kernel has forgotten since the last call, and asks the kernel to forget more. */

@@ -1,5 +1,6 @@
 #include "fs/mount/files/content.h"
 
+#include <semaphore.h>
 #include <stdlib.h>
 
 #include "fs/mount/base/inode_attr.h"
@@ -106,6 +107,41 @@ void content_end_wait(struct mount *mount, const struct content_wait *wait)
         atomic_store(&mount->contents->names[wait->name].until_ms, clock_ms() + REPEAT_MS);
     atomic_fetch_sub(&mount->contents->names[wait->name].waits, 1);
     content_unpin(mount, wait->file);
+}
+
+void content_keep_last(struct mount *mount, uint64_t id, struct data *data)
+{
+    bool removed;
+    if (lacks_content(mount, id, &removed) && removed)
+        inodes_set_data(mount->inodes, id, data);
+}
+
+struct awaited_fetch {
+    sem_t done;
+    int code;
+};
+
+static void end_awaited_fetch(void *arg, const struct result *result)
+{
+    struct awaited_fetch *fetch = arg;
+    fetch->code = result->code;
+    sem_post(&fetch->done);
+}
+
+int content_await(struct mount *mount, fuse_ino_t ino)
+{
+    struct awaited_fetch fetch;
+    if (!files_lacks_base(mount->files, ino))
+        return ERR_OK;
+    sem_init(&fetch.done, 0, 0);
+    client_subscribe(mount->client, SUBSCRIBE_FETCH, znode_of(mount, ino), end_awaited_fetch, &fetch);
+    while (sem_wait(&fetch.done) != 0)
+        continue;
+    sem_destroy(&fetch.done);
+    struct file *file = files_open(mount, ino, znode_of(mount, ino), NULL);
+    files_lock(mount);
+    files_leave(mount, file);
+    return fetch.code;
 }
 
 /* A wait sets the time before it ends, so the count must be checked first. */

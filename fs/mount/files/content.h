@@ -1,8 +1,9 @@
 /* content.h - the content that a mount fetches at open and drops again: that of large files in large directories
  * (node_is_large_directory).
  *
- * The view has such a file with a placeholder as its data (data_is_absent) until a process opens the file. An open file
- * never loses its content. When the view exceeds memory=, the content that was opened longest ago is dropped first. */
+ * The view has such a file with a placeholder as its data (data_is_absent) until a process opens the file for more
+ * than an append or a rewrite. An open file never loses its content. When the view exceeds memory=, the content that
+ * was opened longest ago is dropped first. */
 #ifndef PACT_CONTENT_H
 #define PACT_CONTENT_H
 
@@ -30,6 +31,13 @@ struct content_wait {
  * The caller has pinned the znode. Both functions are thread-safe. */
 bool content_begin_wait(struct mount *mount, uint64_t id, struct content_wait *wait);
 void content_end_wait(struct mount *mount, const struct content_wait *wait);
+
+/* Gives a removed file the content that was on its way, for the opens that wait. The data is borrowed. */
+void content_keep_last(struct mount *mount, uint64_t id, struct data *data);
+
+/* A descriptor that was opened for appends can still truncate, or write in place. This waits for the content that such
+ * a change rests on, if the open file lacks it. Returns ERR_OK or the error of the fetch. The caller holds no lock. */
+int content_await(struct mount *mount, fuse_ino_t ino);
 
 /* Drops content if the view is too large. The client thread calls it when it is idle. */
 void contents_drop(struct mount *mount);

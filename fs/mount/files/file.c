@@ -311,6 +311,11 @@ bool files_has_writers(struct files *files, fuse_ino_t ino)
     return glance(files, ino).has_writers;
 }
 
+bool files_lacks_base(struct files *files, fuse_ino_t ino)
+{
+    return glance(files, ino).lacks_base;
+}
+
 bool files_in_flux(struct files *files, fuse_ino_t ino)
 {
     return glance(files, ino).in_flux;

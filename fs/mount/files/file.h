@@ -79,6 +79,7 @@ bool files_is_deleting(struct files *files, fuse_ino_t ino);
 bool files_has_writers(struct files *files, fuse_ino_t ino);
 /* Returns whether the file's attributes depend on who asks, or may change without a change of the tree. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
+bool files_lacks_base(struct files *files, fuse_ino_t ino);
 /* Returns whether a file is open and has no name. If so, *last is its data (a reference for the caller). */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 

@@ -7,7 +7,7 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
-#include "fs/mount/cache/unused.h"
+#include "fs/mount/cache/read_ahead.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/listing.h"
@@ -114,7 +114,7 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
     if (!control_is(ino))
         /* This precedes the reply, after which the caller may open the next directory. */
-        unused_read_ahead(mount, id, fuse_req_ctx(req)->pid);
+        read_ahead_opened(mount, id, fuse_req_ctx(req)->pid);
     if (control_is(ino) || !view_lacks(mount, id, NEED_NAMES))
         open_listed(req, ino, fi);
     else

@@ -45,7 +45,8 @@ static int data_to_open(fuse_req_t req, const struct opening *opening, struct da
     }
     /* Content that was not fetched in time is lost with a removed file, which can then only be written. */
     const bool reads = (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC);
-    if ((*removed && open_writes(flags) && !opening->current) || (data_is_absent(*data) && (reads || !*removed)))
+    if ((*removed && open_writes(flags) && !opening->current) ||
+        (data_is_absent(*data) && (reads || (!*removed && !opening->spares_content))))
         code = ERR_NO_NODE;
     else if (code == ERR_OK && !opening->made)
         code = access_check(req, &stat, access_of_flags(flags));

@@ -12,7 +12,8 @@ struct opening {
     fuse_ino_t ino;
     struct fuse_file_info fi;
     struct content_wait content;
-    bool made;          /* the call has created the file, which is unborn */
+    bool spares_content; /* It appends or rewrites, and does without the old content. */
+    bool made;           /* the call has created the file, which is unborn */
     bool current;       /* The call's path led to the file at some time during the call. The file may be gone by now. */
     bool repeated;      /* the kernel may be repeating the call, and would not do that a second time */
     uint64_t began_ms;  /* When the open first had to wait for another process, or 0. */

@@ -97,13 +97,18 @@ static void finish_content(struct call *call, const struct result *result)
     open_now(call->req, opening);
 }
 
+/* A truncation must not remove what another host appends meanwhile, so it needs the content only after such a change.
+ */
 static void open_with_content(fuse_req_t req, struct opening *opening)
 {
     struct mount *mount = mount_of(req);
     const fuse_ino_t ino = opening->ino;
     content_pin(mount, ino);
-    if (content_begin_wait(mount, ino, &opening->content))
-        call_subscribe(carry(call_new(req, finish_content), opening), SUBSCRIBE_FETCH, opening->content.wanted);
+    const int flags = opening->fi.flags;
+    opening->spares_content = (flags & O_ACCMODE) == O_WRONLY && (flags & (O_APPEND | O_TRUNC));
+    if ((!opening->spares_content || (flags & O_TRUNC)) && content_begin_wait(mount, ino, &opening->content))
+        call_subscribe(carry(call_new(req, finish_content), opening),
+                       opening->spares_content ? SUBSCRIBE_NEXT_CONTENT : SUBSCRIBE_FETCH, opening->content.wanted);
     else
         open_now(req, opening);
     content_unpin(mount, ino);

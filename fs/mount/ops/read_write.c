@@ -7,6 +7,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/subscribe.h"
@@ -23,6 +24,17 @@ static struct handle *handle_at(fuse_req_t req, const struct fuse_file_info *fi,
     if (!handle)
         reply_code(req, ERR_INVALID);
     return handle;
+}
+
+static struct handle *handle_to_write(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi, off_t offset,
+                                      bool needs_content)
+{
+    files_wait_dropping(mount_of(req)->files, ino);
+    const int code = needs_content ? content_await(mount_of(req), ino) : ERR_OK;
+    if (code == ERR_OK)
+        return handle_at(req, fi, offset);
+    reply_code(req, code);
+    return NULL;
 }
 
 /* --- reading --- */
@@ -199,8 +211,7 @@ void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t 
         fuse_reply_write(req, len);
         return;
     }
-    files_wait_dropping(mount_of(req)->files, ino);
-    struct handle *handle = handle_at(req, fi, offset);
+    struct handle *handle = handle_to_write(req, ino, fi, offset, !appends && !fi->writepage);
     if (!handle)
         return;
     handle->voider = fi->writepage ? 0 : fuse_req_ctx(req)->pid;
@@ -278,8 +289,7 @@ void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t 
         reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_NOT_SUPPORTED);
         return;
     }
-    files_wait_dropping(mount_of(req)->files, ino);
-    struct handle *handle = handle_at(req, fi, offset);
+    struct handle *handle = handle_to_write(req, ino, fi, offset, true);
     if (!handle)
         return;
     int code = fence_check(req);

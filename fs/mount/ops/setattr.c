@@ -10,6 +10,7 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/commit/buffered_attr.h"
 #include "fs/mount/ops/commit/commit.h"
@@ -288,7 +289,8 @@ void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, s
     bool through_handle = fi && (to_set & FUSE_SET_ATTR_SIZE);
     files_wait_dropping(mount->files, ino);
     if (through_handle) {
-        code = stage_size(req, fi->fh, (uint64_t)attr->st_size);
+        code = content_await(mount, ino);
+        code = code != ERR_OK ? code : stage_size(req, fi->fh, (uint64_t)attr->st_size);
         to_set &= ~FUSE_SET_ATTR_SIZE;
     }
     if (control_is(ino) && code == ERR_OK && !through_handle) {

@@ -22,6 +22,7 @@
 #include "fs/mount/base/pages.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/read_ahead.h"
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/control/control.h"
@@ -286,6 +287,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .pasts = pasts_new(options->handover, &reach),
         .pages = pages_new(),
         .unused = unused_new(),
+        .read_ahead = read_ahead_new(),
         .files = files_new(options->commit_ms),
         .routes = routes_new(),
         .lost_names = options->close_to_open ? lost_names_new() : NULL,
@@ -439,5 +441,6 @@ void mount_stop(struct mount *mount)
     calls_free(mount->calls);
     pasts_free(mount->pasts);
     unused_free(mount->unused);
+    read_ahead_free(mount->read_ahead);
     free(serving);
 }

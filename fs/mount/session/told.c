@@ -68,6 +68,11 @@ static void on_relinked(void *arg, const uint64_t *ids, size_t count)
     versions_relinked(mount->versions, ids, count);
 }
 
+static void on_last_content(void *arg, uint64_t id, struct data *data)
+{
+    content_keep_last(arg, id, data);
+}
+
 static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
@@ -297,6 +302,7 @@ struct client_events told_events(struct serving *serving)
                                   .changed = on_changed,
                                   .replaced = on_replaced,
                                   .relinked = on_relinked,
+                                  .last_content = on_last_content,
                                   .changes = on_tree_changes,
                                   .told = on_told,
                                   .idle = on_idle,

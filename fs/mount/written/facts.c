@@ -17,16 +17,18 @@ struct written_facts written_facts(const struct written *written)
 struct file_facts written_file_facts(const struct written_file *file)
 {
     const struct pending_version *version;
-    bool has_older = file->behind;
+    bool is_rewritten = false;
     DL_FOREACH(file->versions, version)
     {
-        has_older |= pending_is_whole(version);
+        is_rewritten |= pending_is_whole(version);
     }
     return (struct file_facts){.state = file->committed.state,
                                .data = file->committed.data,
                                .has_writers = file->writers,
                                .in_flux = file->writers || file->behind || file->versions,
-                               .has_older = has_older,
+                               .has_older = file->behind || is_rewritten,
+                               .lacks_base = !is_rewritten && file->committed.state == FILE_NAMED &&
+                                             data_is_absent(file->committed.data),
                                .paged = file->paged,
                                .doomed = pending_is_doomed(pending_buffer(file))};
 }

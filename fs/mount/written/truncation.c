@@ -67,8 +67,16 @@ void truncation_restage(struct written *written, struct pending_version *version
 
 static bool is_appended(const struct data *before, const struct data *after)
 {
-    return !data_is_absent(before) && !data_is_absent(after) && data_size(after) > data_size(before) &&
-           content_same_start(before, after, data_size(before));
+    struct data *start = NULL;
+    if (data_is_absent(after) || data_size(after) <= data_size(before))
+        return false;
+    if (!data_is_absent(before))
+        return content_same_start(before, after, data_size(before));
+    /* A placeholder still has the hash of its content. */
+    const int code = data_edit(after, &(struct edit){.kind = EDIT_TRUNCATE, .offset = data_size(before)}, 1, &start);
+    const bool is_same = code == ERR_OK && data_hash(start) == data_hash(before);
+    data_unref(start);
+    return is_same;
 }
 
 /* Repeats a later commit on the spared content, and returns the next state. A writer that begins at the end of the

@@ -130,10 +130,11 @@ struct file_facts {
     enum file_state state;
     struct data *data; /* The committed content, which is borrowed. */
     bool has_writers;
-    bool in_flux;   /* Its attributes depend on the descriptor, or may change without a change of the tree. */
-    bool has_older; /* A reader may keep another version than the newest. */
-    bool paged;     /* The kernel has filled pages of it, so it may be mapped. */
-    bool doomed;    /* The RELEASE of a killed writer's descriptor would drop its buffer. */
+    bool in_flux;    /* Its attributes depend on the descriptor, or may change without a change of the tree. */
+    bool has_older;  /* A reader may keep another version than the newest. */
+    bool lacks_base; /* A write in place would rest on content that this host has not fetched. */
+    bool paged;      /* The kernel has filled pages of it, so it may be mapped. */
+    bool doomed;     /* The RELEASE of a killed writer's descriptor would drop its buffer. */
 };
 struct file_facts written_file_facts(const struct written_file *file);
 

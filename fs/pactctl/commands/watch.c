@@ -1,5 +1,6 @@
 /* watch: a line for each change. The tree may be further on than the change that is being told, so paths come from a
- * mirror of the names that moves with the changes. */
+ * mirror of the names that moves with the changes. A view also gets and loses names without a change, and the mirror is
+ * then made anew before the next step. */
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -33,6 +34,9 @@ struct watch {
     uint64_t from; /* changes up to this zxid are in the mirror already */
     uint64_t top;  /* the watched znode; 0 when it is gone */
     struct entry_name *mirror;
+    bool is_outdated;      /* The view has directories that the mirror lacks. */
+    uint64_t names_before; /* in the tree, before the present step */
+    uint64_t swept_names;  /* in the view, after the last sweep */
     struct watch_run *run; /* what runs a command for changes; NULL: they are printed */
 };
 
@@ -68,13 +72,48 @@ static void forget_node(struct watch *watch, uint64_t id)
     free(entry);
 }
 
+static void mirror_node(struct watch *watch, const struct node *node)
+{
+    const struct bytes full = short_name_expand(node_name(node), node_long_name(node));
+    char *name = mem_copy(full.at, full.len);
+    entry_put(watch, node_own_id(node), node_parent_id(node), name);
+    free(name);
+}
+
+static void clear_mirror(struct watch *watch)
+{
+    while (watch->mirror != NULL)
+        forget_node(watch, watch->mirror->id);
+}
+
+static void mirror_tree(struct watch *watch, const struct state *state)
+{
+    uint64_t cursor = 0;
+    clear_mirror(watch);
+    for (const struct node *node; (node = state_each_node(state, &cursor)) != NULL;)
+        mirror_node(watch, node);
+    watch->is_outdated = false;
+}
+
+/* A directory outside the watched part comes into the view together with the change that names it. */
+static struct entry_name *find_above(struct watch *watch, uint64_t id)
+{
+    if (lookup(watch, id) == NULL) {
+        const struct node *node = state_node(client_lock(watch->tool->client), id);
+        if (node != NULL)
+            mirror_node(watch, node);
+        client_unlock(watch->tool->client);
+    }
+    return lookup(watch, id);
+}
+
 /* The caller frees it. */
 static char *mirror_path(struct watch *watch, uint64_t parent, const char *name)
 {
     struct path path = {0};
     while (parent != 0) {
         path_prepend(&path, name);
-        struct entry_name *above = lookup(watch, parent);
+        struct entry_name *above = find_above(watch, parent);
         name = above == NULL ? "?" : above->name;
         parent = above == NULL ? 0 : above->parent;
     }
@@ -103,7 +142,7 @@ static bool is_watched(struct watch *watch, uint64_t id, uint64_t parent)
     if (id == watch->top || parent == watch->top)
         return true;
     while (watch->deep && parent != 0) {
-        struct entry_name *above = lookup(watch, parent);
+        struct entry_name *above = find_above(watch, parent);
         if (parent == watch->top)
             return true;
         parent = above == NULL ? 0 : above->parent;
@@ -224,6 +263,7 @@ static void on_resync(void *arg, const struct state *before)
     const bool is_known = client_tell_missed(watch->tool->client, &changes, on_changes, arg);
     on_changes(arg, &changes);
     changes_free(&changes);
+    watch->is_outdated = true;
     if (has_more && !is_known)
         fail("%s: names have come and gone during a reconnect; these changes cannot be reported", watch->path);
 }
@@ -251,31 +291,89 @@ static void tell_refusal(void *arg, int code)
     state_free(nothing);
 }
 
+/* --- following the view --- */
+
+static void before_step(void *arg)
+{
+    struct watch *watch = arg;
+    if (watched_top(watch) == 0)
+        return;
+    pthread_mutex_lock(&watch->mutex);
+    const struct state *state = client_lock(watch->tool->client);
+    if (watch->is_outdated)
+        mirror_tree(watch, state);
+    watch->names_before = state_names_here(state);
+    client_unlock(watch->tool->client);
+    pthread_mutex_unlock(&watch->mutex);
+}
+
+static void after_step(void *arg, const struct changes *changes)
+{
+    struct watch *watch = arg;
+    if (changes != NULL || watched_top(watch) == 0)
+        return;
+    watch->is_outdated |= state_names_here(client_lock(watch->tool->client)) != watch->names_before;
+    client_unlock(watch->tool->client);
+}
+
+static bool lies_within(const struct state *state, const struct node *node, const struct node *top)
+{
+    while (node != NULL && node != top)
+        node = node_parent(state, node);
+    return node != NULL;
+}
+
+static bool may_go(void *arg, uint64_t id)
+{
+    (void)arg;
+    (void)id;
+    return true;
+}
+
+/* A view follows the znodes that are moved away, as a mount needs it. The watcher lets go of them when they have
+ * become many. A file with several names may be watched by another name. */
+static void sweep_view(void *arg)
+{
+    enum { SWEEP_FROM = 64 };
+    struct watch *watch = arg;
+    const uint64_t top_id = watched_top(watch);
+    if (top_id == 0)
+        return;
+    struct client *client = watch->tool->client;
+    const struct state *state = client_lock(client);
+    const struct node *top = state_node(state, top_id), *node;
+    const uint64_t names = state_names_here(state);
+    uint64_t *ids = NULL;
+    size_t count = 0;
+    watch->swept_names = names < watch->swept_names ? names : watch->swept_names;
+    if (state_is_view(state) && top != NULL && names > 2 * watch->swept_names + SWEEP_FROM) {
+        watch->swept_names = names;
+        ids = mem_array(names + 1, sizeof *ids);
+    }
+    for (uint64_t cursor = 0; ids != NULL && (node = state_each_node(state, &cursor)) != NULL;)
+        if (!lies_within(state, top, node) && (node_has_names(node) || node_next_name(node) == NULL))
+            ids[count++] = node_own_id(node);
+    client_unlock(client);
+    if (count > 0)
+        client_unsubscribe(client, ids, count, may_go, NULL);
+    free(ids);
+}
+
 /* --- beginning --- */
 
 static int begin_watch(struct watch *watch)
 {
-    struct node_stat stat;
-    uint64_t cursor = 0;
     pthread_mutex_lock(&watch->mutex);
     const struct state *state = client_lock(watch->tool->client);
-    const struct node *top = find_or_fail(state, watch->path);
+    const struct node *top = state_node(state, watch->top);
     if (top != NULL) {
-        node_stat(top, &stat);
-        watch->top = stat.id;
         watch->from = state_zxid(state);
         watch->begun = true;
-        for (const struct node *node; (node = state_each_node(state, &cursor)) != NULL;) {
-            node_stat(node, &stat);
-            const struct bytes full = short_name_expand(node_name(node), node_long_name(node));
-            char *name = mem_copy(full.at, full.len);
-            entry_put(watch, stat.id, stat.parent, name);
-            free(name);
-        }
+        mirror_tree(watch, state);
     }
     client_unlock(watch->tool->client);
     pthread_mutex_unlock(&watch->mutex);
-    return top == NULL ? EXIT_FAILED : EXIT_DONE;
+    return top == NULL ? fail("%s is gone", watch->path) : EXIT_DONE;
 }
 
 static void say_watching(const char *path)
@@ -301,9 +399,7 @@ static int keep_watch(struct watch *watch)
 
 static void free_watch(struct watch *watch)
 {
-    struct entry_name *entry, *next;
-    HASH_ITER(hh, watch->mirror, entry, next)
-    forget_node(watch, entry->id);
+    clear_mirror(watch);
     pthread_mutex_destroy(&watch->mutex);
 }
 
@@ -328,13 +424,19 @@ int command_watch(struct tool *tool, int count, char **words)
         return usage("watch takes -r, a path, and a command behind --");
     struct watch watch = {.tool = tool, .path = arguments == 1 ? words[count - 1] : "/", .deep = deep};
     pthread_mutex_init(&watch.mutex, NULL);
-    const struct client_events events = {
-        .arg = &watch, .changes = on_changes, .resync = on_resync, .refused = tell_refusal};
+    const struct client_events events = {.arg = &watch,
+                                         .changes = on_changes,
+                                         .resync = on_resync,
+                                         .refused = tell_refusal,
+                                         .changing = before_step,
+                                         .changed = after_step,
+                                         .idle = sweep_view};
     if (command != NULL)
         watch.run = watch_run_new(tool, command);
     else
         block_signals();
-    int code = connect_and_load_tree(tool, &(struct tree_load){.path = watch.path, .follow = &events});
+    int code = connect_and_load_tree(
+        tool, &(struct tree_load){.path = watch.path, .follow = &events, .is_shallow = !deep, .id = &watch.top});
     if (code == EXIT_DONE)
         code = keep_watch(&watch);
     tool_close(tool); /* ends the callbacks before what they use goes */

@@ -159,26 +159,53 @@ static int ask_reach(struct tool *tool, bool *root, bool *whole)
     return code;
 }
 
-/* Asks whether the key may load the whole state. If it may not, fails unless the key may read the path. */
-static int find_reach(struct tool *tool, const char *path, bool *whole)
+/* Asks whether the key may load the whole state, and for the id of the path, which the key must be able to read. */
+static int find_reach(struct tool *tool, const char *path, bool *whole, uint64_t *id)
 {
     struct reply reply = {0};
     struct query_item item = {0};
     bool root;
     int code = ask_reach(tool, &root, whole);
-    if (code == EXIT_DONE && !*whole)
+    if (code == EXIT_DONE)
         code = ask_path(tool, path, 0, TELL_LISTED, &reply, &item);
+    *id = item.node.stat.id;
     reply_free(&reply);
     tool_close(tool);
     return code;
 }
 
+static int follow_part(struct tool *tool, const struct tree_load *load, struct client_options options,
+                       uint32_t *version)
+{
+    const char *keep[] = {"/", NULL};
+    options.view = load->path;
+    options.view_id = *load->id;
+    options.known = load->id;
+    options.known_count = 1;
+    options.keep = load->is_shallow ? NULL : keep;
+    options.content_at_open = true;
+    const int code = attach(tool, &options);
+    if (code == EXIT_DONE) {
+        *version = state_version(client_lock(tool->client));
+        client_unlock(tool->client);
+    }
+    return code;
+}
+
+/* An earlier release does not say from which directory a name has come, so its clients need the whole tree. */
 static int follow_tree(struct tool *tool, const struct tree_load *load)
 {
     const char *keep[] = {"/", NULL}; /* everything that the key may read */
     struct client_options options = {.observer = !load->with_session, .events = *load->follow};
     bool whole = true;
-    const int code = load->path != NULL ? find_reach(tool, load->path, &whole) : tool_find(tool);
+    int code = load->path != NULL ? find_reach(tool, load->path, &whole, load->id) : tool_find(tool);
+    if (code == EXIT_DONE && load->path != NULL && (load->is_shallow || *load->id != ROOT_ID)) {
+        uint32_t version = 0;
+        code = follow_part(tool, load, options, &version);
+        if (code != EXIT_DONE || version >= STATE_VERSION_SPARING)
+            return code;
+        tool_close(tool);
+    }
     if (!whole) {
         options.view = "";
         options.keep = keep;

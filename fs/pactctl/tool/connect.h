@@ -30,6 +30,8 @@ struct tree_load {
     bool *stale;
     /* If this is not NULL, the tree stays in tool->client, which follows its changes and reports them here. */
     const struct client_events *follow;
+    bool is_shallow; /* With `follow` and `path`: only the znode and its children are needed. */
+    uint64_t *id; /* With `follow` and `path`: it gets the znode's id. The tree may lack that one of a file's names. */
     bool with_session; /* With `follow`: the client can also write. */
     /* Without `follow`: the result, a copy at one zxid. The caller frees it. The connection is closed. */
     struct state *copy;

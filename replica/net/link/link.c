@@ -107,10 +107,12 @@ size_t link_queued_bytes(const struct link *link)
 
 struct link_load link_load(const struct link *link)
 {
-    const uint64_t urgent_ms = outbox_delay_ms(&link->outbox, true, link->heard_ms);
-    return (struct link_load){link->received_bytes, link->outbox.lanes[0].window.delivered_bytes,
-                              number_max(outbox_delay_ms(&link->outbox, false, link->heard_ms), urgent_ms), urgent_ms,
-                              link->outbox.lanes[1].window.empty_ms};
+    const struct window *ordinary = &link->outbox.lanes[0].window, *urgent = &link->outbox.lanes[1].window;
+    const uint64_t carrier_ms =
+        number_max(window_age_ms(ordinary, link->heard_ms), window_age_ms(urgent, link->heard_ms));
+    return (struct link_load){link->received_bytes, ordinary->delivered_bytes,
+                              number_max(outbox_waiting_ms(&link->outbox, link->heard_ms), carrier_ms), carrier_ms,
+                              number_min(ordinary->empty_ms, urgent->empty_ms)};
 }
 
 void link_set_patience(struct link *link, uint64_t patience_ms)

@@ -143,9 +143,9 @@ size_t link_queued_bytes(const struct link *link);
 struct link_load {
     /* These two count only the pieces of large messages, and never fall. */
     uint64_t received_bytes, delivered_bytes;
-    /* These are the ages of the oldest unacknowledged message, and of the oldest urgent one, when the last frame came.
-     * So an end that stands still does not make the link seem slow. */
-    uint64_t delay_ms, urgent_delay_ms;
+    /* These are the ages of the oldest unacknowledged message, and of the oldest piece in the carrier, when the last
+     * frame came. So an end that stands still does not make the link seem slow. */
+    uint64_t delay_ms, carrier_ms;
     uint64_t empty_ms; /* The shortest round trip since the link came up; UINT32_MAX: none is known. */
 };
 struct link_load link_load(const struct link *link);

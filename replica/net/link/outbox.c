@@ -138,9 +138,8 @@ size_t outbox_bytes(const struct outbox *outbox)
     return lanes[0].bytes + lanes[1].bytes + (size_t)number_min(lanes[0].window.bytes, LIMIT_CREDIT_BYTES);
 }
 
-uint64_t outbox_delay_ms(const struct outbox *outbox, bool urgent, uint64_t at_ms)
+uint64_t outbox_waiting_ms(const struct outbox *outbox, uint64_t at_ms)
 {
-    const struct lane *lane = &outbox->lanes[urgent];
-    const uint64_t queued_ms = lane->head != NULL ? number_min(lane->head->queued_ms, at_ms) : at_ms;
-    return number_max(at_ms - queued_ms, window_age_ms(&lane->window, at_ms));
+    const struct waiting *oldest = outbox->lanes[0].head;
+    return oldest != NULL && oldest->queued_ms < at_ms ? at_ms - oldest->queued_ms : 0;
 }

@@ -49,7 +49,7 @@ void outbox_sent(struct outbox *outbox, const struct piece *piece, uint64_t sequ
 void outbox_acknowledged(struct outbox *outbox, uint64_t sequence, uint64_t now_ms);
 /* As link_queued_bytes. */
 size_t outbox_bytes(const struct outbox *outbox);
-/* Returns for how long the lane's oldest message had been waiting or unacknowledged at that time. */
-uint64_t outbox_delay_ms(const struct outbox *outbox, bool urgent, uint64_t at_ms);
+/* Returns for how long the oldest ordinary message had been waiting for credit at that time. */
+uint64_t outbox_waiting_ms(const struct outbox *outbox, uint64_t at_ms);
 
 #endif

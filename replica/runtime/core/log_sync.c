@@ -44,6 +44,11 @@ bool log_sync_is_slower(const struct replica *replica)
     return own_ms >= SLOWER_DISK_MS && own_ms / SLOWER_DISK_TIMES > zab_quorum_sync_ms(replica->ensemble.zab);
 }
 
+void log_sync_tell_zab(struct replica *replica)
+{
+    zab_set_disk(replica->ensemble.zab, log_sync_ms(&replica->log_sync), replica->ensemble.slow.slower_disk.holds);
+}
+
 static bool needs_probe(const struct replica *replica)
 {
     const struct log_sync *sync = &replica->log_sync;

@@ -46,5 +46,7 @@ void log_sync_note(struct log_sync *sync, uint64_t took_ms);
 uint32_t log_sync_ms(const struct log_sync *sync);
 /* Returns whether a quorum has much faster disks at this moment. */
 bool log_sync_is_slower(const struct replica *replica);
+/* Gives Zab the time of a sync, from which Zab derives its timeouts. */
+void log_sync_tell_zab(struct replica *replica);
 
 #endif

@@ -1,6 +1,8 @@
 /* Sends messages to the other members. */
 #include <assert.h>
+#include <stdlib.h>
 
+#include "proto/base/memory.h"
 #include "replica/runtime/core/runtime.h"
 
 struct member *peers_find(struct replica *replica, uint32_t id)
@@ -38,6 +40,13 @@ void peers_send(struct replica *replica, uint32_t id, const struct peer_message 
         mesh_send_more(replica->ensemble.mesh, id, replica->encoded.at, replica->encoded.len, clock_ms());
     else
         peers_send_encoded(replica, member, &replica->encoded);
+}
+
+void peers_send_ballast(struct replica *replica, uint32_t id)
+{
+    void *zeros = mem_new(PEER_BALLAST_BYTES);
+    peers_send(replica, id, &(struct peer_message){.kind = PEER_STATUS, .chunk = {zeros, PEER_BALLAST_BYTES}});
+    free(zeros);
 }
 
 void peers_flush(struct replica *replica)

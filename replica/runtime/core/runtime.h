@@ -135,7 +135,8 @@ struct slow_parts {
     uint64_t now_ms; /* It counts the ticks. */
     struct trend disk, slower_disk;
     struct lag unapplied;
-    bool lags; /* Mounts would be served better by another replica. */
+    uint64_t ballast_ms; /* No link is tried before this time. */
+    bool lags;           /* Mounts would be served better by another replica. */
 };
 
 /* What slow_parts.c knows of the link to a member. */
@@ -143,6 +144,7 @@ struct member_link {
     uint64_t bulk_bytes; /* as last seen in struct link_load */
     struct lag unsent;
     struct trend slow, stuck;
+    uint64_t held_ms;  /* Zab takes the link for slow until slow_parts.now_ms has this value. */
     uint64_t shown_ms; /* The status calls the link slow until slow_parts.now_ms has this value. */
     bool takes_status; /* The link has room for this tick's status. */
 };
@@ -437,6 +439,7 @@ void replica_notify_zab(struct replica *replica, const struct zab_event *event);
 struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a member */
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
+void peers_send_ballast(struct replica *replica, uint32_t id); /* see PEER_BALLAST_BYTES */
 /* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. The requests of one turn leave
  * together, at peers_flush. Otherwise the first would start a sync for which the others must wait. */
 int peers_forward(struct replica *replica, const struct peer_forward *forward);

@@ -136,6 +136,18 @@ void ensemble_mind_others(struct replica *replica)
         priority_come_forward();
 }
 
+/* A vote must not wait behind the bulk data of a term that is over. */
+static void reset_loaded_links(struct replica *replica)
+{
+    const struct mesh *mesh = replica->ensemble.mesh;
+    for (size_t i = 0; mesh && i < replica->ensemble.member_count; i++) {
+        struct member *member = replica->ensemble.members[i];
+        const bool is_thin = mesh_load(mesh, member->id).delay_ms >= THIN_QUEUE_MS;
+        if (member->greeted && mesh_queued_bytes(mesh, member->id) > (is_thin ? LIMIT_FRAME_BYTES : LIMIT_CREDIT_BYTES))
+            ensemble_drop(replica, member, ERR_UNREACHABLE);
+    }
+}
+
 static void on_role(struct replica *replica, const struct zab_action *action)
 {
     bool serves = action->role != ZAB_LOOKING;
@@ -157,7 +169,7 @@ static void on_role(struct replica *replica, const struct zab_action *action)
                action->epoch);
     if (!serves) {
         install_abort(replica);
-        slow_parts_clear_links(replica);
+        reset_loaded_links(replica);
     }
     if (action->role != ZAB_LEADING)
         session_table_withdraw(&replica->session_table, replica->state);
@@ -194,7 +206,7 @@ static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
     const uint64_t from_ms = clock_ms();
     int code = store_set_epochs(replica->store, (struct epochs){epochs->accepted, epochs->current, epochs->voter});
     log_sync_note(&replica->log_sync, (clock_ms() - from_ms) / 2); /* It syncs the file and the directory. */
-    slow_parts_tell_disk(replica);
+    log_sync_tell_zab(replica);
     if (code != ERR_OK)
         replica_fail(replica, code, "saving the epoch");
 }
@@ -371,7 +383,6 @@ void ensemble_look(struct replica *replica, uint64_t now_ms)
         members_promote(replica);
     }
     members_tick(replica, now_ms);
-    slow_parts_look(replica);
     if (replica->serving)
         see_own_name(replica);
     if (replica_is_alone(replica, now_ms) || members_left(replica))

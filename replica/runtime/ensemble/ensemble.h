@@ -51,11 +51,8 @@ bool followers_pump(struct replica *replica);
 
 /* --- slow_parts.c: which disks and links are slow --- */
 
-/* These tell Zab the time of a sync, and from which members pieces of bulk data have come. */
-void slow_parts_tell_disk(struct replica *replica);
+/* Tells Zab from which members pieces of bulk data have come. */
 void slow_parts_hear_pieces(struct replica *replica);
-/* Resets the links on which a vote would wait behind the bulk data of a term that is over. */
-void slow_parts_clear_links(struct replica *replica);
 void slow_parts_look(struct replica *replica); /* Runs every TICK_MS. */
 
 /* --- install.c: the follower's side of a snapshot --- */

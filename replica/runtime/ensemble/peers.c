@@ -361,7 +361,10 @@ static void dispatch(struct replica *replica, struct member *member, const struc
             leader_queries_answered(replica, &message->barrier);
         break;
     case PEER_STATUS:
-        on_status(replica, member, message->chunk);
+        if (message->chunk.len != PEER_BALLAST_BYTES)
+            on_status(replica, member, message->chunk);
+        else if (from_leader)
+            peers_send_ballast(replica, member->id);
         break;
     case PEER_CLOCK:
         clocks_hear(replica, member->id, &message->clock);

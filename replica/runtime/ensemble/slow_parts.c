@@ -12,10 +12,11 @@ enum {
     LINK_TICKS = 10,
     STUCK_TICKS = 5,
     QUEUE_MS = PACE_QUEUE_MS + 50, /* On a link that is fast enough, no ping waits so long. */
-    STUCK_MS = 2000,  /* A follower whose pongs are acknowledged later could not hear its leader resign in time. */
-    SHOWN_MS = 60000, /* A link is slow only while it carries something, but a monitor must get to see that. */
-    BUSY_MS = 250,    /* A link with a longer delay gets a status only … */
-    STATUS_MS = 5000, /* … this often. */
+    STUCK_MS = 1500,     /* A follower whose pongs are acknowledged later could not hear its leader resign in time. */
+    HELD_MS = 10000,     /* The links of a slow leader may show themselves one after the other. */
+    SHOWN_MS = 60000,    /* A link is slow only while it carries something, but a monitor must get to see that. */
+    STATUS_MS = 5000,    /* A link with a queue gets a status only this often. */
+    BALLAST_MS = 300000, /* The links are tried at most this often. */
 };
 
 /* A condition begins to hold when it was true for `ticks` more ticks than it was false, and ends likewise. */
@@ -30,12 +31,6 @@ static bool trend_note(struct trend *trend, bool is_true, unsigned ticks)
 
 /* --- in each turn --- */
 
-void slow_parts_tell_disk(struct replica *replica)
-{
-    struct ensemble_part *ensemble = &replica->ensemble;
-    zab_set_disk(ensemble->zab, log_sync_ms(&replica->log_sync), ensemble->slow.slower_disk.holds);
-}
-
 /* A large entry needs seconds on a thin link, and each of its pieces is progress. */
 void slow_parts_hear_pieces(struct replica *replica)
 {
@@ -49,16 +44,6 @@ void slow_parts_hear_pieces(struct replica *replica)
             ensemble_run(replica);
         }
         member->link.bulk_bytes = bytes;
-    }
-}
-
-void slow_parts_clear_links(struct replica *replica)
-{
-    for (size_t i = 0; replica->ensemble.mesh && i < replica->ensemble.member_count; i++) {
-        struct member *member = replica->ensemble.members[i];
-        if (member->greeted && mesh_load(replica->ensemble.mesh, member->id).delay_ms >= BUSY_MS &&
-            mesh_queued_bytes(replica->ensemble.mesh, member->id) >= LIMIT_FRAME_BYTES)
-            ensemble_drop(replica, member, ERR_UNREACHABLE);
     }
 }
 
@@ -89,17 +74,46 @@ static void look_at_link(struct replica *replica, struct member *member, const s
     const uint64_t now_ms = replica->ensemble.slow.now_ms, patience_ms = zab_disk_patience_ms(zab);
     const struct link_load load = mesh_load(replica->ensemble.mesh, member->id);
     lag_note(&link->unsent, now_ms, peer->synchronised ? zab_last(zab) : 0, member->stream.position);
-    const uint64_t queue_ms = load.urgent_delay_ms - number_min(2 * load.empty_ms, load.urgent_delay_ms);
+    const uint64_t queue_ms = load.carrier_ms - number_min(2 * load.empty_ms, load.carrier_ms);
     const bool is_late = queue_ms >= number_max(QUEUE_MS, replica->silence_ms) + patience_ms ||
                          load.delay_ms >= LIMIT_SLOW_MS + patience_ms ||
                          lag_ms(&link->unsent, now_ms) >= LIMIT_LAG_MS + patience_ms;
-    zab_set_slow_link(zab, member->id, trend_note(&link->slow, is_late, LINK_TICKS));
+    if (trend_note(&link->slow, is_late, LINK_TICKS) && is_late)
+        link->held_ms = now_ms + HELD_MS;
+    zab_set_slow_link(zab, member->id, now_ms < link->held_ms);
+    if (link->slow.holds && load.delay_ms >= LIMIT_SLOW_MS && replica->serving && member->id == zab_leader(zab))
+        replica->ensemble.slow.lags = true;
     if (link->slow.holds || peer->slow_link)
         show_slow_link(replica, member);
-    link->takes_status = load.delay_ms < BUSY_MS || now_ms % STATUS_MS == 0;
-    const bool is_stuck = load.urgent_delay_ms >= number_max(STUCK_MS, replica->silence_ms) + patience_ms;
-    if (trend_note(&link->stuck, is_stuck && member->id == zab_leader(zab), STUCK_TICKS) && is_stuck)
+    link->takes_status = load.delay_ms < THIN_QUEUE_MS || now_ms % STATUS_MS == 0;
+    const bool is_stuck = load.carrier_ms >= number_max(STUCK_MS, replica->silence_ms) + patience_ms;
+    if (trend_note(&link->stuck, is_stuck && member->id == zab_leader(zab), STUCK_TICKS) && is_stuck) {
+        link->held_ms = now_ms + HELD_MS;
         ensemble_drop(replica, member, ERR_UNREACHABLE);
+    }
+}
+
+static bool is_known_slow(struct replica *replica, const struct zab_peer_status *peer)
+{
+    const struct member *member = peers_find(replica, peer->id);
+    return member && (peer->slow_link || replica->ensemble.slow.now_ms < member->link.held_ms);
+}
+
+/* An idle link does not show how thin it is. If one link of the leader is slow, the leader therefore loads the others,
+ * and so learns which end is at fault. */
+static void try_other_links(struct replica *replica, const struct zab_peer_status *peers, size_t count)
+{
+    struct slow_parts *slow = &replica->ensemble.slow;
+    bool has_slow_link = false;
+    for (size_t i = 0; i < count; i++)
+        has_slow_link |= is_known_slow(replica, &peers[i]);
+    if (!has_slow_link || !replica_leads(replica) || slow->now_ms < slow->ballast_ms)
+        return;
+    slow->ballast_ms = slow->now_ms + BALLAST_MS;
+    for (size_t i = 0; i < count; i++)
+        if (peers[i].listed && peers[i].synchronised && !is_known_slow(replica, &peers[i]) &&
+            mesh_queued_bytes(replica->ensemble.mesh, peers[i].id) < LIMIT_FRAME_BYTES)
+            peers_send_ballast(replica, peers[i].id);
 }
 
 static void look_at_lag(struct replica *replica)
@@ -128,4 +142,5 @@ void slow_parts_look(struct replica *replica)
         if (member)
             look_at_link(replica, member, &peers[i]);
     }
+    try_other_links(replica, peers, count);
 }

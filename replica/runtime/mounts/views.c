@@ -30,6 +30,8 @@ void views_begin(struct replica *replica, struct attachment *attachment, uint64_
         subscriber_limit(attachment->subscriber, attachment->principal, attachment->asked.knows_withheld);
     if (attachment->asked.knows_content)
         subscriber_allow_absent(attachment->subscriber);
+    if (attachment->asked.observer)
+        subscriber_want_places(attachment->subscriber);
     subscriber_set_bodies_from(attachment->subscriber, attachment->asked.bodies_from);
     if (attachment->asked.knows_principal)
         subscriber_send_principal(replica->mounts.subscriptions, attachment->subscriber, replica->state,
@@ -119,6 +121,8 @@ static int queue_ask(const struct replica *replica, struct subscriber *subscribe
 
 void views_subscribe(struct replica *replica, struct attachment *attachment, const struct message_subscribe *hold)
 {
+    if (attachment->subscriber)
+        subscriber_hold(attachment->subscriber, hold);
     for (size_t i = 0; i < hold->count && attachment->subscriber; i++) {
         const struct subscribe_item *ask = &hold->list[i];
         if (ask->kind != SUBSCRIBE_CONTENT && ask->kind != SUBSCRIBE_FETCH && !may_name(replica, attachment, ask)) {

@@ -1,6 +1,7 @@
 #include "replica/state/apply/request_fields.h"
 
 #include "proto/base/memory.h"
+#include "replica/state/base/data.h"
 
 struct visitor {
     void (*visit)(void *arg, struct bytes *field, enum field_kind kind);
@@ -98,6 +99,21 @@ bool request_is_large(const struct request *request)
     size_t bytes = 0;
     request_each_field(request, add_encoded_size, &bytes);
     return bytes > LIMIT_DATA_BYTES;
+}
+
+static void keep_largest(void *arg, struct bytes *field, enum field_kind kind)
+{
+    struct bytes *largest = arg;
+    if (kind == FIELD_DATA && field->len > largest->len)
+        *largest = *field;
+}
+
+struct data *request_new_body(const struct request *request)
+{
+    struct bytes largest = {0};
+    request_each_field(request, keep_largest, &largest);
+    return largest.len > LIMIT_BLOCK_BYTES && largest.len <= LIMIT_FILE_BYTES ? data_new(largest.at, largest.len)
+                                                                              : NULL;
 }
 
 void request_copy_init(struct request_copy *copy, const struct request *request)

@@ -17,6 +17,8 @@ void request_each_field(const struct request *request, void (*visit)(void *arg, 
 
 /* Returns whether the request may be too large for one entry. */
 bool request_is_large(const struct request *request);
+/* Returns a copy of the request's largest data, which the caller unrefs, or NULL if no data has more than one block. */
+struct data *request_new_body(const struct request *request);
 
 /* A request with its own operations and edits. The bytes of its fields are still borrowed. */
 struct request_copy {

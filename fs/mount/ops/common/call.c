@@ -6,6 +6,7 @@
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/cache/read_ahead.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/files/closes.h"
 #include "fs/mount/processes/author.h"
@@ -173,7 +174,11 @@ void call_submit(struct call *call, const struct request *request)
 void call_subscribe(struct call *call, enum subscription_kind kind, uint64_t id)
 {
     call->interruptible = false;
-    client_subscribe(call->mount->client, kind, id, done, call);
+    struct mount *mount = call->mount;
+    const bool is_miss = kind != SUBSCRIBE_SUMS && kind != SUBSCRIBE_NEXT_CONTENT && !client_awaits(mount->client, id);
+    client_subscribe(mount->client, kind, id, done, call);
+    if (is_miss)
+        read_ahead_missed(mount, id);
 }
 
 /* A sync only reads, so it times out without a majority. EROFS is for changes, such as an open for writing. */

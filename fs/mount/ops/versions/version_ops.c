@@ -89,7 +89,7 @@ static void reply_unversioned(fuse_req_t req, const char *name, const struct nod
         entry.entry_timeout = VERSIONS_KEEP_S;
     client_unlock(mount->client);
     if (stat->partial && !mount->kernel_permissions)
-        client_subscribe_ahead(mount->client, stat->id);
+        client_subscribe_ahead(mount->client, SUBSCRIBE_NAMES, stat->id);
     inode_reply(req, &entry, NULL);
 }
 
