@@ -130,6 +130,8 @@ static bool serves_badly(struct client *client, uint64_t now_ms)
         client->bulk_ms = now_ms;
     }
     const enum learner_service service = client->up ? learner_service(client->learner) : LEARNER_SERVED_WELL;
+    if (service == LEARNER_ATTACHES_LATE) /* If all servers are that late, they are only far away. */
+        return client->late_attaches++ < client->servers.count / 2;
     return service == LEARNER_REPLICA_LAGS || begins_trial(client, &load, service != LEARNER_SERVED_WELL, now_ms) ||
            (service == LEARNER_ANSWERS_LATE && now_ms - client->bulk_ms >= CLIENT_SILENCE_MS);
 }

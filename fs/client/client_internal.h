@@ -103,9 +103,10 @@ struct client {
     uint64_t sleep_until;  /* 0: the client thread is awake */
     _Atomic uint64_t copied; /* znodes so far of the tree that is being copied */
     bool ready;
-    int refusal;       /* why the last link or attachment was refused; ERR_OK once attached */
-    uint32_t refusals; /* in a row */
-    int told;          /* the last refusal for good that was told; ERR_OK: none since it was attached */
+    int refusal;          /* why the last link or attachment was refused; ERR_OK once attached */
+    size_t late_attaches; /* how often an ATTACH was found late since the client was last connected */
+    uint32_t refusals;    /* in a row */
+    int told;             /* the last refusal for good that was told; ERR_OK: none since it was attached */
     char address[SERVER_ADDRESS_BYTES];
 };
 

@@ -66,6 +66,7 @@ static void put_off(struct client *client, const struct learner_action *action)
     if (action->kind == LEARNER_STATE && action->state.state == CLIENT_CONNECTED) {
         client->refusal = client->told = client->members.rejection = ERR_OK;
         client->refusals = 0;
+        client->late_attaches = 0;
     }
 }
 

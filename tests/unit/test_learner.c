@@ -94,6 +94,8 @@ static void refusals(void **unused)
     expect_drop(&rig, ERR_NO_QUORUM);
     rig_up(&rig);
     rig_pass(&rig, LEARNER_ATTACH_MS - 1);
+    for (unsigned ms = LEARNER_HEARTBEAT_MAX_MS; ms < LEARNER_ATTACH_MS; ms += LEARNER_HEARTBEAT_MAX_MS)
+        expect_send(&rig, MESSAGE_HEARTBEAT);
     expect_nothing(&rig);
     rig_pass(&rig, 1);
     expect_drop(&rig, ERR_UNREACHABLE); /* no answer is one, too */
@@ -101,6 +103,28 @@ static void refusals(void **unused)
 }
 
 /* Whatever a replica would never send ends the link, not the process. */
+static void heartbeats_keep_the_session_while_an_attach_waits(void **unused)
+{
+    (void)unused;
+    struct rig rig = rig_attached();
+    struct client_info info;
+    rig_down(&rig);
+    while (rig_next(&rig) != NULL)
+        continue;
+    rig_up(&rig);
+    for (unsigned ms = 0; ms < 2 * DEFAULT_SESSION_TIMEOUT_MS; ms += LEARNER_HEARTBEAT_MAX_MS) {
+        rig_pass(&rig, LEARNER_HEARTBEAT_MAX_MS);
+        rig_acknowledge(&rig, expect_send(&rig, MESSAGE_HEARTBEAT)->heartbeat.sent_ms);
+        expect_nothing(&rig);
+    }
+    learner_info(rig.learner, rig.now_ms, &info);
+    assert_true(info.session != 0 && info.is_stale);
+    assert_int_equal(learner_service(rig.learner), LEARNER_SERVED_WELL);
+    rig_hear(&rig, (struct message){.kind = MESSAGE_HEARTBEAT_ACK, .heartbeat = {.sent_ms = rig.now_ms, .lags = true}});
+    assert_int_equal(learner_service(rig.learner), LEARNER_REPLICA_LAGS);
+    rig_free(&rig);
+}
+
 static void out_of_turn(void **unused)
 {
     (void)unused;
@@ -466,6 +490,7 @@ int main(void)
         cmocka_unit_test(who_must_not_be_followed),
         cmocka_unit_test(refusals),
         cmocka_unit_test(out_of_turn),
+        cmocka_unit_test(heartbeats_keep_the_session_while_an_attach_waits),
         cmocka_unit_test(a_snapshot_of_the_past),
         cmocka_unit_test(numbers_and_answers),
         cmocka_unit_test(sending_again),

@@ -144,6 +144,21 @@ static void an_announcement_gives_a_late_first_content_a_moment(void **unused)
     assert_committed("late text");
 }
 
+static void that_moment_is_given_while_the_empty_file_is_on_its_way(void **unused)
+{
+    (void)unused;
+    world_make_unborn(the_file);
+    struct descriptor *fd = open_fd(PARENT, WRITE | CREATE);
+    world_pass(INTERVAL_MS, true);
+    world_put(fd, PARENT, 0, "late");
+    world_announce(STRANGER, (struct announcement){0});
+    world_answer(ERR_OK);
+    assert_int_equal(world.flight_count, 0);
+    world_pass(REWRITE_GRACE_MS, true);
+    world_answer(ERR_OK);
+    assert_committed("late");
+}
+
 static void a_killed_writer_leaves_the_old_version(void **unused)
 {
     (void)unused;
@@ -481,6 +496,7 @@ int main(void)
         CASE(a_write_that_is_due_follows_the_commit_in_flight),
         CASE(an_announcement_waits_for_the_writes_of_its_family),
         CASE(an_announcement_gives_a_late_first_content_a_moment),
+        CASE(that_moment_is_given_while_the_empty_file_is_on_its_way),
         CASE(a_killed_writer_leaves_the_old_version),
         CASE(a_kill_of_all_authors_drops_their_writes),
         CASE(a_bare_truncation_spares_appends_that_race_with_its_commit),

@@ -20,6 +20,7 @@ enum {
     LEARNER_HEARTBEAT_MAX_MS = 500, /* between heartbeats; less if the session's timeout is short */
     LEARNER_ATTACH_MS = 3000,       /* an ATTACH, or the DETACH of a previous session, not answered by then */
     LEARNER_ANSWER_MS = 2500,       /* a heartbeat that is not acknowledged by then is late */
+    LEARNER_HASTE_MS = 1000,        /* and by then while attaching, if a quarter of the session's time has passed */
     LEARNER_LATE_MS = 250,          /* one step counts at most so much of a leader's silence: a stall is not silence */
     LEARNER_WATCH_MS = 100,         /* how often the silence is looked at */
     LEARNER_REFUSED_MS = 1000,      /* before the next attempt after a refusal that will hardly go away */
@@ -158,7 +159,13 @@ uint64_t learner_quiet_ms(const struct learner *learner);
 /* For so long that nothing new may wait for one. */
 bool learner_no_leader(const struct learner *learner);
 /* Returns whether there is a reason to try another replica. */
-enum learner_service { LEARNER_SERVED_WELL, LEARNER_REPLICA_LAGS, LEARNER_ANSWERS_LATE, LEARNER_FALLS_BEHIND };
+enum learner_service {
+    LEARNER_SERVED_WELL,
+    LEARNER_REPLICA_LAGS,
+    LEARNER_ANSWERS_LATE,
+    LEARNER_FALLS_BEHIND,
+    LEARNER_ATTACHES_LATE
+};
 enum learner_service learner_service(const struct learner *learner);
 /* What learner_submit would say now, but for TOO_MANY. */
 int learner_writable(const struct learner *learner);

@@ -151,8 +151,9 @@ enum learner_service learner_service(const struct learner *learner)
         return LEARNER_SERVED_WELL;
     if (learner->replica_lags)
         return LEARNER_REPLICA_LAGS;
+    const bool is_at_risk = learner->session != 0 && learner->now_ms >= learner->renewed_ms + learner->timeout_ms / 4;
     if (learner->phase != ATTACHED)
-        return LEARNER_SERVED_WELL;
+        return is_at_risk && learner->late_ms >= LEARNER_HASTE_MS ? LEARNER_ATTACHES_LATE : LEARNER_SERVED_WELL;
     if (learner->late_ms >= LEARNER_ANSWER_MS)
         return LEARNER_ANSWERS_LATE;
     return lag_ms(&learner->behind, learner->now_ms) >= LIMIT_LAG_MS ? LEARNER_FALLS_BEHIND : LEARNER_SERVED_WELL;

@@ -91,12 +91,15 @@ static bool must_precede(const struct pending_version *version, const struct ann
     return true;
 }
 
-/* The first content of an empty file is a rewrite too: `slow-command >new` has published its file by then. */
+/* The first content of an empty file is a rewrite too: `slow-command >new` has published its file by then, or has
+ * sent the commit that does so. */
 static uint64_t grace_until_ms(const struct pending_version *version)
 {
     if (pending_is_whole(version))
         return version->emptied_ms + REWRITE_GRACE_MS;
-    const bool fills = version->file->committed.state == FILE_NAMED && !data_size(version->file->committed.data);
+    const struct written_file *file = version->file;
+    const bool fills =
+        (file->committed.state == FILE_NAMED || version != file->versions) && !data_size(file->committed.data);
     return fills ? version->written_ms + REWRITE_GRACE_MS : 0;
 }
 

@@ -135,6 +135,7 @@ struct slow_parts {
     uint64_t now_ms; /* It counts the ticks. */
     struct trend disk, slower_disk;
     struct lag unapplied;
+    uint64_t sound_ms;   /* When it last had no record of resigning because of its links. */
     uint64_t ballast_ms; /* No link is tried before this time. */
     bool lags;           /* Mounts would be served better by another replica. */
 };
@@ -146,7 +147,8 @@ struct member_link {
     struct trend slow, stuck;
     uint64_t held_ms;  /* Zab takes the link for slow until slow_parts.now_ms has this value. */
     uint64_t shown_ms; /* The status calls the link slow until slow_parts.now_ms has this value. */
-    bool takes_status; /* The link has room for this tick's status. */
+    enum { BALLAST_NONE, BALLAST_SENT, BALLAST_LOST } ballast; /* It is LOST if the link has ended before the echo. */
+    bool takes_status;                                         /* The link has room for this tick's status. */
 };
 
 /* Another member of the ensemble. */

@@ -365,6 +365,8 @@ static void dispatch(struct replica *replica, struct member *member, const struc
             on_status(replica, member, message->chunk);
         else if (from_leader)
             peers_send_ballast(replica, member->id);
+        else
+            member->link.ballast = BALLAST_NONE;
         break;
     case PEER_CLOCK:
         clocks_hear(replica, member->id, &message->clock);
@@ -414,6 +416,8 @@ void peers_lose(struct replica *replica, struct member *member)
     bool known = member->greeted;
     member->up = member->greeted = false;
     member->report = (struct own_report){0};
+    if (member->link.ballast == BALLAST_SENT)
+        member->link.ballast = BALLAST_LOST;
     if (!known)
         return;
     if (member->id == replica->ensemble.install.peer)

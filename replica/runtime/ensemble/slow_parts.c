@@ -78,8 +78,10 @@ static void look_at_link(struct replica *replica, struct member *member, const s
     const bool is_late = queue_ms >= number_max(QUEUE_MS, replica->silence_ms) + patience_ms ||
                          load.delay_ms >= LIMIT_SLOW_MS + patience_ms ||
                          lag_ms(&link->unsent, now_ms) >= LIMIT_LAG_MS + patience_ms;
-    if (trend_note(&link->slow, is_late, LINK_TICKS) && is_late)
+    if ((trend_note(&link->slow, is_late, LINK_TICKS) && is_late) || link->ballast == BALLAST_LOST)
         link->held_ms = now_ms + HELD_MS;
+    if (link->ballast == BALLAST_LOST || now_ms + BALLAST_MS >= replica->ensemble.slow.ballast_ms + HELD_MS)
+        link->ballast = BALLAST_NONE;
     zab_set_slow_link(zab, member->id, now_ms < link->held_ms);
     if (link->slow.holds && load.delay_ms >= LIMIT_SLOW_MS && replica->serving && member->id == zab_leader(zab))
         replica->ensemble.slow.lags = true;
@@ -110,10 +112,14 @@ static void try_other_links(struct replica *replica, const struct zab_peer_statu
     if (!has_slow_link || !replica_leads(replica) || slow->now_ms < slow->ballast_ms)
         return;
     slow->ballast_ms = slow->now_ms + BALLAST_MS;
-    for (size_t i = 0; i < count; i++)
-        if (peers[i].listed && peers[i].synchronised && !is_known_slow(replica, &peers[i]) &&
-            mesh_queued_bytes(replica->ensemble.mesh, peers[i].id) < LIMIT_FRAME_BYTES)
-            peers_send_ballast(replica, peers[i].id);
+    for (size_t i = 0; i < count; i++) {
+        struct member *member = peers_find(replica, peers[i].id);
+        if (!member || !peers[i].listed || !peers[i].synchronised || is_known_slow(replica, &peers[i]) ||
+            mesh_queued_bytes(replica->ensemble.mesh, member->id) >= LIMIT_FRAME_BYTES)
+            continue;
+        member->link.ballast = BALLAST_SENT;
+        peers_send_ballast(replica, member->id);
+    }
 }
 
 static void look_at_lag(struct replica *replica)
@@ -122,7 +128,10 @@ static void look_at_lag(struct replica *replica)
     const struct zab *zab = replica->ensemble.zab;
     const bool follows = replica->serving && !replica_leads(replica);
     lag_note(&slow->unapplied, slow->now_ms, follows ? zab_shown(zab) : 0, pipeline_applied(replica));
-    slow->lags = follows && (slow->slower_disk.holds ||
+    if (!zab_had_slow_links(zab))
+        slow->sound_ms = slow->now_ms;
+    const bool has_just_resigned = zab_had_slow_links(zab) && slow->now_ms < slow->sound_ms + HELD_MS;
+    slow->lags = follows && (slow->slower_disk.holds || has_just_resigned ||
                              lag_ms(&slow->unapplied, slow->now_ms) >= LIMIT_LAG_MS + zab_disk_patience_ms(zab));
 }
 
