@@ -67,14 +67,23 @@ static void *begin(const void *arg, unsigned process)
         free(place);
         return NULL;
     }
-    place->fd = open(place->file, O_RDONLY | O_CLOEXEC);
+    place->fd = -1;
     return place;
+}
+
+/* The file is only kept open in the rows that need a descriptor. In other rows the peers have no reader either. */
+static int descriptor_of(struct place *place)
+{
+    if (place->fd < 0)
+        place->fd = open(place->file, O_RDONLY | O_CLOEXEC);
+    return place->fd;
 }
 
 static void end(void *context)
 {
     struct place *place = context;
-    close(place->fd);
+    if (place->fd >= 0)
+        close(place->fd);
     unlink(place->file);
     rmdir(place->dir);
     free(place);
@@ -145,12 +154,12 @@ static void *begin_read(const void *arg, unsigned process)
 
 static int lock(void *context)
 {
-    return flock(((struct place *)context)->fd, LOCK_EX);
+    return flock(descriptor_of(context), LOCK_EX);
 }
 
 static int unlock(void *context)
 {
-    return flock(((struct place *)context)->fd, LOCK_UN);
+    return flock(descriptor_of(context), LOCK_UN);
 }
 
 static int step_lock(void *context)
@@ -161,7 +170,7 @@ static int step_lock(void *context)
 static int step_ask(void *context)
 {
     char text[32];
-    return fgetxattr(((struct place *)context)->fd, "user.pact.version", text, sizeof text) <= 0;
+    return fgetxattr(descriptor_of(context), "user.pact.version", text, sizeof text) <= 0;
 }
 
 static void *begin_log(const void *arg, unsigned process)

@@ -187,7 +187,8 @@ static void play_thin_member(struct scene *scene)
         received_bytes += carrier_load(cluster, index, i).received_bytes;
     if (view.applied < scene->committed[scene->steps % STALE_STEPS] || (!view.following && !view.leading))
         violated(cluster, "CatchUp", "replica %u does not catch up at %" PRIu64 " bytes a second", view.id, rate);
-    if (received_bytes > 2 * scene->bulk_bytes + LIMIT_CHUNK_BYTES)
+    /* A leader may get a request, and later its entry. It may also try each of its links once. */
+    if (received_bytes > 2 * scene->bulk_bytes + (uint64_t)cluster->server_count * PEER_BALLAST_BYTES)
         violated(cluster, "CatchUp", "replica %u has got %" PRIu64 " bytes for %" PRIu64, view.id, received_bytes,
                  scene->bulk_bytes);
 }

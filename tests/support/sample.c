@@ -495,7 +495,12 @@ static void sample_status(struct sample *sample, struct message_status *to)
 
 static void sample_hold(struct sample *sample, struct message_subscribe *to)
 {
-    *to = (struct message_subscribe){sample->holds, below(sample, SAMPLE_HOLDS + 1)};
+    *to = (struct message_subscribe){
+        .list = sample->holds, .count = below(sample, SAMPLE_HOLDS + 1), .held = sample->ids};
+    to->held_count = below(sample, SAMPLE_HOLDS + 1);
+    to->held_zxid = number(sample);
+    for (size_t i = 0; i < to->held_count; i++)
+        sample->ids[i] = number(sample);
     for (size_t i = 0; i < to->count; i++)
         sample->holds[i] =
             (struct subscribe_item){SUBSCRIBE_NODE + (enum subscription_kind)below(sample, SUBSCRIBE_LAST),

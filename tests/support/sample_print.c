@@ -439,6 +439,9 @@ static void print_entries(FILE *to, const struct message_entries *from)
 
 static void print_hold(FILE *to, const struct message_subscribe *from)
 {
+    PRINT(held_zxid);
+    for (size_t i = 0; i < from->held_count; i++)
+        PRINT(held[i]);
     for (size_t i = 0; i < from->count; i++) {
         PRINT(list[i].kind);
         PRINT(list[i].id);
