@@ -540,14 +540,15 @@ static void a_fetch_ends_with_the_newest_version(void **state)
     close_viewer(&viewer);
 }
 
-static void a_fetch_of_a_removed_file_ends_at_once(void **state)
+static void a_fetch_of_a_removed_file_brings_its_last_content(void **state)
 {
     struct story *story = *state;
     struct viewer viewer = begin_fetch(story);
     const struct op_delete removal = {.at = story_at("f"), .version = NO_VERSION_CHECK};
     assert_int_equal(apply_all(story, (struct request){.kind = OP_DELETE, .delete = removal}), ERR_OK);
     catch_up(story, &viewer);
-    assert_in_range(finish_fetch(story, &viewer), 1, KIB);
+    assert_in_range(finish_fetch(story, &viewer), LARGE / 2, LARGE + 16 * KIB);
+    assert_int_equal(data_size(viewer.step.last_content), LARGE);
     close_viewer(&viewer);
 }
 
@@ -622,7 +623,7 @@ int main(void)
                                        STORY(a_view_gets_large_content_in_slices_when_it_asks),
                                        STORY(changes_and_answers_pass_a_fetch),
                                        STORY(a_fetch_ends_with_the_newest_version),
-                                       STORY(a_fetch_of_a_removed_file_ends_at_once),
+                                       STORY(a_fetch_of_a_removed_file_brings_its_last_content),
                                        STORY(a_piece_out_of_place_is_refused),
                                        STORY(a_multi_of_many_megabytes_does_not_cut_a_view_off),
                                        STORY(an_older_view_gets_a_large_file_as_withheld),
