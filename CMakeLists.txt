@@ -205,6 +205,7 @@ pact_library(pact_import fs/pactctl/zookeeper pact_zk_convert pact_net PkgConfig
 pact_library(pact_tar fs/pactctl/tar pact_load PkgConfig::DECOMPRESS BZip2::BZip2 PkgConfig::ZLIB PkgConfig::SODIUM)
 pact_library(pact_tool fs/pactctl/tool pact_client pact_txn PkgConfig::JANSSON)
 pact_library(pact_archive fs/pactctl/archive pact_tool pact_backup pact_import pact_tar)
+pact_library(pact_plan fs/pactctl/apply pact_archive)
 pact_library(pact_job fs/pactctl/job pact_tool)
 pact_library(pact_commands fs/pactctl/commands pact_job)
 pact_library(pact_setup fs/pactctl/setup pact_commands pact_archive)
@@ -217,7 +218,7 @@ endfunction()
 
 pact_program(pactd replica/pactd pact_zk_sasl pact_replica)
 pact_program(pactfs fs/pactfs pact_mount pact_replica)
-pact_program(pactctl fs/pactctl pact_setup pact_commands pact_archive)
+pact_program(pactctl fs/pactctl pact_plan pact_setup pact_commands pact_archive)
 # Each library that pactctl loads adds to the time of every command.
 target_link_options(pactctl PRIVATE LINKER:--as-needed)
 if(whole_program)
@@ -245,6 +246,7 @@ install(DIRECTORY examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/exampl
 # any directory, pactfs@.service, is that for /mnt/pact with the directory's name left open.
 install(CODE "set(bin [[${CMAKE_INSTALL_BINDIR}]])\nset(units [[${CMAKE_CURRENT_BINARY_DIR}/units]])
 set(sources [[${PROJECT_SOURCE_DIR}/examples/pactfs.service]] [[${PROJECT_SOURCE_DIR}/.package/pactd.service]]
+    [[${PROJECT_SOURCE_DIR}/.package/pactfs-backup.service]] [[${PROJECT_SOURCE_DIR}/.package/pactfs-backup.timer]]
     [[${PROJECT_SOURCE_DIR}/.package/pactfs-placeholder@.service]])")
 install(CODE [[
 cmake_path(ABSOLUTE_PATH bin BASE_DIRECTORY ${CMAKE_INSTALL_PREFIX})

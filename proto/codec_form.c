@@ -22,7 +22,7 @@ static int check_create(const struct op_create *create)
 
 static int check_delete(const struct op_delete *op)
 {
-    return op->type > DELETE_UNBORN ? ERR_CORRUPT : check_where(&op->at);
+    return op->type > DELETE_UNUSED ? ERR_CORRUPT : check_where(&op->at);
 }
 
 static int check_write(const struct op_write *write, struct tally *tally)

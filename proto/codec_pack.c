@@ -280,6 +280,11 @@ static Pact__Credential *pack_credential(struct arena *arena, const struct op_cr
     to->once = from->once;
     to->lifetime_ms = from->lifetime_ms;
     to->exact_name = from->exact_name;
+    to->under = from->under;
+    to->host_name = from->host_name;
+    to->machine = from->machine;
+    to->copied_from = from->copied_from;
+    to->has_only_own_key = from->has_only_own_key;
     to->replica = from->replica;
     to->session = from->session;
     to->address = pack_bytes(from->address);

@@ -142,7 +142,8 @@ enum delete_type {
     DELETE_NOT_DIRECTORY = 1, /* unlink */
     DELETE_DIRECTORY = 2,     /* rmdir */
     DELETE_OWNED = 3,         /* only what the entry's session owns, else NO_NODE; state version 12 */
-    DELETE_UNBORN = 4         /* only an uncommitted file of the entry's session, else NO_NODE; state version 14 */
+    DELETE_UNBORN = 4,        /* only an uncommitted file of the entry's session, else NO_NODE; state version 14 */
+    DELETE_UNUSED = 5         /* only a znode without a grant or a held lock, else BUSY; state version 15 */
 };
 
 /*

@@ -37,7 +37,20 @@ enum credential_action {
     /* Only replicas submit this: `session` has attached with the key of the host `id`, from `address` and with the
      * program version `release`. An id of 0 stands for a key that no host owns. */
     CREDENTIAL_SEEN = 7,
-    CREDENTIAL_LAST = CREDENTIAL_SEEN
+    /* The following actions need state version 15. */
+    /* Gives the session's host the new `key`, which was made `under` a new replica.key. The present key, which was made
+     * under the key with the name `id`, stays valid as long as that one. A second key under one replica.key gives
+     * EXISTS.
+     */
+    CREDENTIAL_RENEW = 8,
+    /* Only the leader submits this, while `under` names its only key. Credentials that lack such a name get this one.
+     * Invitations with another name are deleted. */
+    CREDENTIAL_BIND = 9,
+    /* Works like CREDENTIAL_REVOKE, but gives BUSY if the host was seen within `lifetime_ms`. */
+    CREDENTIAL_PRUNE = 10,
+    /* Works like CREDENTIAL_RETIRE_SHARED, but keeps the newest granted key. Gives NO_NODE if there is none. */
+    CREDENTIAL_RETIRE_OLD = 11,
+    CREDENTIAL_LAST = CREDENTIAL_RETIRE_OLD
 };
 
 /* The action says which fields count. */
@@ -53,6 +66,11 @@ struct op_credential {
     uint32_t replica;
     uint64_t session;
     struct bytes address, release;
+    /* From state version 15 on, these fill a struct credential_origin. */
+    uint64_t under;              /* INVITE and ADD_HOST */
+    uint64_t host_name, machine; /* ADD_HOST, and ANNOUNCE if the host's entry lacks them */
+    uint64_t copied_from;        /* ADD_HOST */
+    bool has_only_own_key;       /* ADD_HOST */
 };
 
 #endif

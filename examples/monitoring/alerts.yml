@@ -217,3 +217,13 @@ groups:
           description: >-
             These processes lost a lock or an ephemeral znode, and cannot write until they are restarted. See Sessions
             in pactfs(8).
+
+  # pactfs-backup.timer runs once a day, and writes this metric for the node exporter.
+  - name: pactfs-backups
+    rules:
+      - alert: PactfsBackupsStopped
+        expr: time() - pactfs_backup_last_success_timestamp_seconds > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has made no backup for more than a day."
+          description: Run "journalctl -u pactfs-backup" there, and see BACKUPS in pactfs-operations(7).

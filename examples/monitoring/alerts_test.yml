@@ -369,3 +369,16 @@ tests:
         eval_time: 9m
         exp_samples:
           - {labels: '{alertname="PactfsMountSilent",instance="a",file="/x/pactfs.prom"}', value: 1}
+
+  - name: Backups stop
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_backup_last_success_timestamp_seconds{job="node",instance="a"}', values: -93400x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="PactfsBackupsStopped",instance="a"}', value: 1}

@@ -289,11 +289,13 @@ static void on_client_up(struct client *client, uint64_t link)
 
 static void on_client_down(struct client *client, int code)
 {
-    if (code == ERR_BAD_KEY && redial_with_new_key(client))
+    if ((code == ERR_BAD_KEY || code == ERR_UNKNOWN_KEY) && redial_with_new_key(client))
         return;
     pthread_mutex_lock(&client->mutex);
     if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)
         client_note_refusal(client, code);
+    if (code == ERR_UNKNOWN_KEY) /* Only a replica that hears a leader can judge the key. */
+        client_note_refusal(client, ERR_NO_QUORUM);
     learner_down(client->learner, clock_boot_ms(), &client->output);
     client_finish_call(client);
 }

@@ -62,7 +62,10 @@ static void on_fetch_up(void *arg)
 
 static void on_fetch_down(void *arg, int code)
 {
-    fetch_over(arg, code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY ? code : ERR_UNREACHABLE);
+    if (code == ERR_UNKNOWN_KEY)
+        fetch_over(arg, ERR_NO_QUORUM);
+    else
+        fetch_over(arg, code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY ? code : ERR_UNREACHABLE);
 }
 
 static bool is_past(const struct moment *moment)

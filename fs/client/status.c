@@ -53,7 +53,8 @@ static void converse(struct dial *dial, struct exchange *exchange, uint64_t unti
     bool asked = false;
     for (uint64_t now_ms; (now_ms = clock_boot_ms()) < until_ms;) {
         uint64_t due_ms = dial_run(dial, now_ms);
-        if (exchange->answered || exchange->code == ERR_BAD_KEY || exchange->code == ERR_BAD_FORMAT)
+        if (exchange->answered || exchange->code == ERR_BAD_KEY || exchange->code == ERR_UNKNOWN_KEY ||
+            exchange->code == ERR_BAD_FORMAT)
             return;
         if (exchange->up && !asked)
             ask_status(dial, now_ms);
@@ -81,7 +82,7 @@ int client_status(const char *address, const struct link_keys *keys, uint32_t ti
     if (exchange.answered)
         return ERR_OK;
     code = exchange.code;
-    if (code != ERR_BAD_KEY && code != ERR_BAD_FORMAT && code != ERR_TOO_MANY)
+    if (code != ERR_BAD_KEY && code != ERR_UNKNOWN_KEY && code != ERR_BAD_FORMAT && code != ERR_TOO_MANY)
         code = ERR_UNREACHABLE;
     return error_say(code, text, text_len, "%s: %s", address, client_ready_text(keys, code));
 }

@@ -43,11 +43,15 @@ static const struct command commands[] = {
      "Create replica.key and mount.key in DIR. DIR is created if it is missing.\n"
      "--after FILE  create successors of the replica.key in FILE, which stays valid"},
     {"hosts", command_hosts, "", "", "List the hosts with their roles, access, addresses, versions and locks."},
-    {"host", command_host, "", "revoke (NAME | --self) | rekey [--name NAME] | retire-shared-key [--force] [PRINCIPAL]",
+    {"host", command_host, "n",
+     "revoke (NAME | --self) | prune --unseen TIME [-n] | rekey [--name NAME] | retire-shared-key [--force | --old] "
+     "[PRINCIPAL]",
      "revoke             refuse a host's key, end its sessions and free its locks\n"
-     "rekey              give this host a key of its own, or adapt that key to a new replica.key\n"
+     "prune              revoke the hosts that have had no session for TIME; with -n, only list them\n"
+     "rekey              give this host a key of its own, or a new key for a new replica.key\n"
      "retire-shared-key  refuse the key that the hosts of a principal have shared (default: mount)\n"
-     "--force            retire the key even if a host still uses it"},
+     "--force            retire the key even if a host still uses it\n"
+     "--old              keep the newest key of pactctl rekey, and retire only the older keys"},
     {"status", command_status, "", "", "Show the epoch, and the members with their roles and zxids."},
     {"health", command_health, "", "", "Exit with status 0 if a leader is known and answers, and with 1 otherwise."},
     {"ls", command_ls, "R", "[-R] [PATH]",
@@ -81,6 +85,17 @@ static const struct command commands[] = {
      "Run the create, set, rm and check lines of FILE as one transaction.\n"
      "A check line is: check [--if-version N | --absent] PATH\n"
      "If FILE is -, read the lines from standard input."},
+    {"apply", command_apply, "n", "[-n] [--delete] [--force] [--steps] DIRECTORY PATH",
+     "Give PATH the content of a local directory, without .git, in one transaction.\n"
+     "-n        change nothing; show the plan, with a diff of each text\n"
+     "--delete  also delete the znodes that DIRECTORY lacks\n"
+     "--force   delete a znode even if it has a grant or a held lock\n"
+     "--steps   use several transactions if one is too small"},
+    {"revert", command_revert, "n", "[-n] [--force] [--steps] (--to WHEN | --from BACKUP) PATH",
+     "Give PATH its earlier content, in one transaction. Newer znodes are deleted.\n"
+     "--to WHEN      the state after a zxid, or at a time such as -10m or 2026-12-24T18:00\n"
+     "--from BACKUP  the state in a backup\n"
+     "-n, --force and --steps are as for apply."},
     {"export", command_export, "", "[--at WHEN | --from BACKUP] [PATH] FILE",
      "Write a directory and everything below it to a tar archive.\n"
      "If FILE is -, write to standard output.\n"
@@ -93,11 +108,13 @@ static const struct command commands[] = {
      "-n       change nothing; report what SOURCE contains, and all that would not work\n"
      "-l DIR   read ZooKeeper's transaction logs from DIR, its dataLogDir\n"
      "-a FILE  authenticate to ZooKeeper with the first line of FILE"},
-    {"backup", command_backup, "", "[--check | --stale] FILE",
+    {"backup", command_backup, "", "[--check | --stale] FILE | --retain COUNT [--metrics FILE] DIR",
      "Write the whole state to FILE, for use with restore or pactd --restore.\n"
      "If FILE is -, write to standard output.\n"
-     "--check  only read and verify FILE\n"
-     "--stale  if no majority is left, back up a surviving replica"},
+     "--check         only read and verify FILE\n"
+     "--stale         if no majority is left, back up a surviving replica\n"
+     "--retain COUNT  add a verified backup to DIR, and keep only the newest COUNT\n"
+     "--metrics FILE  write the time of the last success to FILE, for Prometheus"},
     {"restore", command_restore, "", "[--force | --again] FILE",
      "Restart this host's replica from a backup. Run the command on each member.\n"
      "If FILE is -, read the backup from standard input.\n"
@@ -240,6 +257,13 @@ static const struct option options[] = {
     {"name", required_argument, NULL, OF_COMMANDS},
     {"self", no_argument, NULL, OF_COMMANDS},
     {"force", no_argument, NULL, OF_COMMANDS},
+    {"old", no_argument, NULL, OF_COMMANDS},
+    {"unseen", required_argument, NULL, OF_COMMANDS},
+    {"delete", no_argument, NULL, OF_COMMANDS},
+    {"steps", no_argument, NULL, OF_COMMANDS},
+    {"to", required_argument, NULL, OF_COMMANDS},
+    {"retain", required_argument, NULL, OF_COMMANDS},
+    {"metrics", required_argument, NULL, OF_COMMANDS},
     {0},
 };
 

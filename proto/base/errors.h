@@ -51,7 +51,8 @@
     X(TOO_EARLY, 39, ENOENT, "before the beginning of the log")                                                        \
     X(TOO_LATE, 40, ENOENT, "in the future")                                                                           \
     X(TREE_FULL, 41, ENOSPC, "no space: the tree is at its memory limit (see pactctl limits)")                         \
-    X(BASE_CHANGED, 42, ESTALE, "the file no longer has the content that the write builds on")
+    X(BASE_CHANGED, 42, ESTALE, "the file no longer has the content that the write builds on")                         \
+    X(UNKNOWN_KEY, 43, ENOTCONN, "the replica does not know the key, but it lags or has no leader")
 
 enum error {
 #define X(name, code, number, text) ERR_##name = code,

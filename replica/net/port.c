@@ -110,10 +110,12 @@ static void on_port_message(void *arg, const void *message, size_t len)
         peer->port->events.message(peer->port->events.arg, peer, message, len);
 }
 
-static bool on_port_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
+static int on_port_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
     const struct port_events *events = &((const struct peer *)arg)->port->events;
-    return events->key == NULL ? name == KEY_OF_MOUNT : events->key(events->arg, name, public_key);
+    if (events->key == NULL)
+        return name == KEY_OF_MOUNT ? ERR_OK : ERR_BAD_KEY;
+    return events->key(events->arg, name, public_key);
 }
 
 /* --- opening --- */

@@ -462,6 +462,7 @@ int apply_revoke(struct apply *apply, const struct op_revoke *op);
 int apply_rekey(struct apply *apply, const struct op_rekey *op);
 int apply_credential(struct apply *apply, const struct op_credential *op);
 void credential_note_seen(struct apply *apply, uint64_t host_id); /* It does nothing if there is no such host. */
+void credential_note_shared_key(struct apply *apply); /* The host of the entry's session has made a shared key. */
 /* Deletes the hosts and invitations of a principal. The sessions of those hosts go on as if they had a shared key. */
 void credential_end_all(struct state *state, uint64_t principal);
 int apply_set_members(struct apply *apply, const struct op_set_members *op);

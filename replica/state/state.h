@@ -66,6 +66,8 @@ enum {
     STATE_VERSION_RESULTS = 14,      /* OP_RESULT */
     STATE_VERSION_CREDENTIALS = 14,  /* hosts and invitations: credential.h */
     STATE_VERSION_LARGE_ENSEMBLE = 14,
+    STATE_VERSION_ORIGINS = 15, /* struct credential_origin, and the actions from CREDENTIAL_RENEW on */
+    STATE_VERSION_DELETE_UNUSED = 15,
     STATE_VERSION_SPARING_EDITS = 15,  /* EDIT_GROW and EDIT_REMOVE_HEAD */
     STATE_VERSION_EMPTY_REWRITES = 15, /* node_stat.rewrites also counts the rewrite of an empty file */
 };

@@ -101,6 +101,13 @@ static const struct field principal_fields[] = {
 static const struct field credential_fields[] = {
     FIELD(item_credential, has_full_access),
     FIELD(item_credential, is_open),
+    FIELD(item_credential, is.origin.under),
+    FIELD(item_credential, is.origin.host_name),
+    FIELD(item_credential, is.origin.machine),
+    FIELD(item_credential, is.origin.copied_from),
+    FIELD(item_credential, is.origin.has_only_own_key),
+    FIELD(item_credential, is.origin.invitation),
+    FIELD(item_credential, is.origin.was_member),
 };
 
 #define COUNT(fields) (sizeof(fields) / sizeof *(fields))
@@ -302,7 +309,9 @@ void query_add_credential(struct record_queue *queue, enum item_kind kind, const
     struct writer out = {head};
     put_fields(&out, item, credential_fields, COUNT(credential_fields));
     put_text(&out, bytes_of_text(item->principal));
-    put_text(&out, (struct bytes){record, item->is.id == 0 ? 0 : record_credential(&item->is, record)});
+    struct credential plain = item->is; /* Release 1.0.0 ignores further fields, but refuses a longer record. */
+    plain.origin = (struct credential_origin){0};
+    put_text(&out, (struct bytes){record, item->is.id == 0 ? 0 : record_credential(&plain, record)});
     if (kind == ITEM_OWN_KEY)
         put_bytes(&out, item->replicas_key, sizeof item->replicas_key);
     add_head(queue, kind, head, &out);
@@ -358,8 +367,10 @@ static void get_credential(struct reader *in, enum item_kind kind, struct item_c
     get_fields(in, item, credential_fields, COUNT(credential_fields));
     get_string(in, item->principal, sizeof item->principal);
     const struct bytes record = get_text(in);
+    const struct credential_origin origin = item->is.origin;
     if (!in->bad && (record.len > 0 || kind == ITEM_CREDENTIAL))
         in->bad = !record_parse_credential(record, &item->is);
+    item->is.origin = origin;
     if (kind == ITEM_OWN_KEY)
         get_copy(in, item->replicas_key, sizeof item->replicas_key);
 }

@@ -95,7 +95,7 @@ static bool is_linked(const struct peer *peer)
 static void welcome(struct port *port, struct peer *peer, uint64_t now_ms)
 {
     uint8_t public_key[LINK_KEY_BYTES];
-    if (port->events.key(port->events.arg, peer->key, public_key))
+    if (port->events.key(port->events.arg, peer->key, public_key) == ERR_OK)
         port->events.up(port->events.arg, peer);
     else
         peer_close(peer, now_ms);

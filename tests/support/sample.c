@@ -121,7 +121,7 @@ static void sample_set_acl(struct sample *sample, struct op_set_acl *to)
 static void sample_delete(struct sample *sample, struct op_delete *to)
 {
     to->at = where(sample);
-    to->type = (enum delete_type)below(sample, DELETE_UNBORN + 1);
+    to->type = (enum delete_type)below(sample, DELETE_UNUSED + 1);
     to->version = signed_number(sample);
     to->expect_id = number(sample);
     to->expect_zxid = number(sample);
@@ -267,6 +267,11 @@ static void sample_credential(struct sample *sample, struct op_credential *to)
     to->once = coin(sample);
     to->lifetime_ms = number(sample);
     to->exact_name = coin(sample);
+    to->under = number(sample);
+    to->host_name = number(sample);
+    to->machine = number(sample);
+    to->copied_from = number(sample);
+    to->has_only_own_key = coin(sample);
     to->replica = small(sample);
     to->session = number(sample);
     to->address = sample_bytes(sample, LIMIT_ADDRESS_BYTES);

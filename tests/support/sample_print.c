@@ -178,6 +178,11 @@ static void print_unlock(FILE *to, const struct op_unlock *from)
 
 static void print_credential(FILE *to, const struct op_credential *from)
 {
+    PRINT(under);
+    PRINT(host_name);
+    PRINT(machine);
+    PRINT(copied_from);
+    PRINT(has_only_own_key);
     PRINT(action);
     PRINT(id);
     PRINT_BYTES(name);

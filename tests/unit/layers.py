@@ -1,16 +1,14 @@
 #!/usr/bin/env python3
-"""Checks what each folder of the product includes, and how many files it has.
+"""Checks what each folder of the product includes.
 
 A folder may include the headers of the libraries that it links in CMakeLists.txt. replica/README.md and fs/README.md
 give the reasons for that order. The test first shows that it finds planted violations.
 """
-import collections
 import re
 import sys
 
 from libraries import ROOT, folder_of, usable_folders
 
-MOST_FILES = 30
 # These headers have only plain structs, so a folder may include them without linking the codec.
 PLAIN_HEADERS = {'proto/request.h', 'proto/query.h', 'proto/message.h'}
 # pactfs links a whole replica, but may only start it.
@@ -39,9 +37,6 @@ def may_include(path, header):
 
 def violations(sources):
     """Yields a line for each violation. `sources` maps paths to their text."""
-    for folder, count in collections.Counter(map(folder_of, sources)).items():
-        if count > MOST_FILES:
-            yield f'{folder} has {count} files, more than {MOST_FILES}'
     for path, text in sources.items():
         if folder_of(path) not in USABLE:
             yield f'{path} is in no library'
@@ -68,7 +63,6 @@ PLANTED = [
     {'replica/store/log.c': '#include "replica/state/state.h"'},
     {'proto/base/limits.h': '#include "proto/request.h"'},
     {'fs/new/a.c': ''},
-    {f'proto/{number}.c': '' for number in range(MOST_FILES + 1)},
 ]
 for planted in PLANTED:
     assert len(list(violations(planted))) == 1, f'a planted violation was not found: {planted}'

@@ -40,11 +40,12 @@ static void on_down(void *arg, int code)
     ((struct end *)arg)->code = code;
 }
 
-static bool on_key(void *arg, uint64_t name, uint8_t to[LINK_KEY_BYTES])
+static int on_key(void *arg, uint64_t name, uint8_t to[LINK_KEY_BYTES])
 {
     (void)arg;
     memcpy(to, public_key, LINK_KEY_BYTES);
-    return name == KEY_OF_MOUNT || name == KEY_OF_REPLICA || name == principal_key_name(public_key);
+    return name == KEY_OF_MOUNT || name == KEY_OF_REPLICA || name == principal_key_name(public_key) ? ERR_OK
+                                                                                                    : ERR_BAD_KEY;
 }
 
 static void open_end(struct end *end, enum link_side side, const struct link_keys *keys)

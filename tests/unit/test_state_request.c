@@ -200,7 +200,7 @@ static void test_renames_and_deletes(void **unused)
     request.rename.to.path.len = 0;
     assert_int_equal(check(request), ERR_INVALID);
     request = (struct request){.kind = OP_DELETE, .delete = {.at = {ROOT_ID, {"a", 1}}, .version = -1}};
-    request.delete.type = (enum delete_type)(DELETE_UNBORN + 1);
+    request.delete.type = (enum delete_type)(DELETE_UNUSED + 1);
     assert_int_equal(check(request), ERR_INVALID);
 }
 

@@ -110,6 +110,8 @@ static void on_target_down(void *arg, int code)
     target->asked = 0;
     if (code == ERR_BAD_KEY || code == ERR_TOO_MANY)
         hear_target(target, code == ERR_BAD_KEY ? PROBE_BAD_KEY : PROBE_AWAITED);
+    if (code == ERR_UNKNOWN_KEY)
+        hear_target(target, PROBE_SILENT);
 }
 
 static void on_target_message(void *arg, const void *bytes, size_t len)

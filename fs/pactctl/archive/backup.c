@@ -4,8 +4,11 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "fs/pactctl/archive/backup_series.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
@@ -99,18 +102,51 @@ static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
     return code;
 }
 
+/* No older backup is deleted before the new one has been read back. */
+static int add_to_series(struct tool *tool, const char *directory, int64_t count)
+{
+    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
+        return fail("%s: %s", directory, strerror(errno));
+    char *path = series_next_path(directory);
+    struct state *state = NULL;
+    int code = take_backup(tool, path, false);
+    if (code == EXIT_DONE && (code = backup_load(path, &state)) != EXIT_DONE)
+        unlink(path);
+    if (code == EXIT_DONE) {
+        state_free(state);
+        code = series_trim(directory, path, count);
+    }
+    free(path);
+    return code;
+}
+
 int command_backup(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"check", no_argument, NULL, 'c'}, {"stale", no_argument, NULL, 's'}, {0}};
+    static const struct option options[] = {{"check", no_argument, NULL, 'c'},
+                                            {"stale", no_argument, NULL, 's'},
+                                            {"retain", required_argument, NULL, 'r'},
+                                            {"metrics", required_argument, NULL, 'm'},
+                                            {0}};
+    const char *metrics = NULL;
+    int64_t retained = 0;
     bool only_checks = false, may_be_stale = false;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
         if (c == '?')
             return usage("bad option: %s", words[optind - 1]);
+        if (c == 'r' && (!parse_number(optarg, &retained) || retained == 0))
+            return usage("backup: --retain takes a number of at least 1");
+        metrics = c == 'm' ? optarg : metrics;
         only_checks |= c == 'c';
         may_be_stale |= c == 's';
     }
     if (only_checks && may_be_stale)
         return usage("backup takes either --check or --stale");
+    if (retained > 0 ? only_checks || may_be_stale || count - optind != 1 : metrics != NULL)
+        return usage("a series of backups takes --retain COUNT, perhaps --metrics FILE, and a directory");
+    if (retained > 0) {
+        const int code = add_to_series(tool, words[optind], retained);
+        return metrics == NULL || series_write_metrics(metrics, code == EXIT_DONE) == EXIT_DONE ? code : EXIT_FAILED;
+    }
     if (count - optind != 1)
         return usage("backup takes a file, or - for standard %s", only_checks ? "input" : "output");
     return only_checks ? check_backup(tool, words[optind]) : take_backup(tool, words[optind], may_be_stale);

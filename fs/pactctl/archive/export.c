@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 
 #include "fs/client/text/moment.h"
+#include "fs/pactctl/archive/subtree.h"
 #include "fs/pactctl/tar/tar.h"
-#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
 
@@ -23,47 +23,16 @@ static void print_written(const struct tool *tool, const struct tar_written *wri
                written->left_out);
 }
 
-/* Fails if the key may not read some znode, because an archive without that znode would look complete. */
-static int check_whole(const struct state *state)
+static int write_archive(struct tool *tool, struct subtree *subtree, struct output *output)
 {
-    const struct node *node;
-    struct node_stat stat;
-    for (uint64_t cursor = 0; (node = state_each_node(state, &cursor)) != NULL;) {
-        node_stat(node, &stat);
-        if (stat.withheld)
-            return fail("permission denied: %s", (const char *)node_name(node).at);
-    }
-    return EXIT_DONE;
-}
-
-/* A zxid in the future means the present. But a decimal number may be a time, such as milliseconds since 1970. */
-static int check_reached(const struct tree_load *load, const char *when)
-{
-    if (when != NULL && moment_is_decimal(when) && load->moment->zxid >> 32 > state_zxid(load->copy) >> 32)
-        return fail("zxid %s is in the future; write a time as @SECONDS or 2026-12-24T18:00", when);
-    return EXIT_DONE;
-}
-
-/* The tree comes from `backup`, or from the replicas if that is NULL. `when` is the value of --at, or NULL. */
-static int write_archive(struct tool *tool, const char *backup, const char *when, struct tree_load *load,
-                         struct output *output)
-{
-    struct tar_written written;
+    struct tar_written written = {0};
     char text[TEXT_BYTES];
     const bool is_output = output->file == stdout;
-    int code = backup != NULL ? backup_load(backup, &load->copy) : connect_and_load_tree(tool, load);
-    if (code != EXIT_DONE) {
-        output_drop(output);
-        return code;
-    }
-    struct state *state = load->copy;
-    const struct node *top = find_or_fail(state, load->path);
-    if (top == NULL || check_reached(load, when) != EXIT_DONE)
-        code = EXIT_FAILED;
-    else if ((code = check_whole(state)) == EXIT_DONE && !tar_write(top, output->file, &written, text, sizeof text))
+    int code = subtree_load(tool, subtree);
+    if (code == EXIT_DONE && !tar_write(subtree->top, output->file, &written, text, sizeof text))
         code = fail("%s", text);
-    const uint64_t zxid = state_zxid(state);
-    state_free(state);
+    const uint64_t zxid = code == EXIT_DONE ? state_zxid(subtree->state) : 0;
+    state_free(subtree->state);
     if (code != EXIT_DONE)
         output_drop(output);
     else
@@ -87,7 +56,6 @@ int command_export(struct tool *tool, int count, char **words)
         {"at", required_argument, NULL, 'a'}, {"from", required_argument, NULL, 'f'}, {0}};
     struct output output;
     struct moment moment = {0};
-    struct tree_load load = {0};
     const char *backup = NULL, *when = NULL;
     int code = EXIT_DONE;
     for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
@@ -100,16 +68,15 @@ int command_export(struct tool *tool, int count, char **words)
         else
             when = optarg;
     }
-    load.moment = when != NULL ? &moment : NULL;
-    if (backup != NULL && load.moment != NULL)
+    if (backup != NULL && when != NULL)
         return usage("export takes either --at or --from");
     if (count - optind != 1 && count - optind != 2)
         return usage("export takes a path, and a file for the archive or - for standard output");
     if (backup != NULL && is_same_file(backup, words[count - 1]))
         return usage("%s is the backup itself; give the archive another name", words[count - 1]);
-    load.path = count - optind == 2 ? words[optind] : "/";
-    code = check_path(load.path);
+    struct subtree subtree = {.path = count - optind == 2 ? words[optind] : "/", .when = when, .backup = backup};
+    code = check_path(subtree.path);
     if (code == EXIT_DONE)
         code = output_open(&output, words[count - 1]);
-    return code == EXIT_DONE ? write_archive(tool, backup, when, &load, &output) : code;
+    return code == EXIT_DONE ? write_archive(tool, &subtree, &output) : code;
 }

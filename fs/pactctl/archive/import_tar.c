@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "fs/pactctl/archive/import_trial.h"
+#include "fs/pactctl/archive/losses.h"
 #include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
@@ -129,6 +130,16 @@ static bool is_in_archive(const void *arg, const char *name)
     return tar_find(&job->tar, name, strlen(name)) != NULL;
 }
 
+static void warn_of_losses(const struct tar_job *job, const struct import_copy *copy)
+{
+    uint64_t *ids = mem_array(copy->count + 1, sizeof *ids);
+    for (size_t i = 0; i < copy->count; i++)
+        ids[i] = copy->names[i].stat.id;
+    if (losses_warn(job->tool, ids, copy->count) > 0)
+        fail("note: pactctl apply and pactctl revert keep grants and locks");
+    free(ids);
+}
+
 static int try_and_send(struct tar_job *job)
 {
     struct trial_plan plan = {.path = job->path, .deletes = true, .play = play_archive, .arg = job};
@@ -145,6 +156,8 @@ static int try_and_send(struct tar_job *job)
                     *plan.names.list);
     if (code == EXIT_DONE)
         code = trial_run(job->tool, &plan, &copy);
+    if (code == EXIT_DONE && !job->has_fitted)
+        warn_of_losses(job, &copy);
     job->has_fitted = code == EXIT_DONE;
     state_free(copy.state); /* It is as large as the archive, and only the names are still needed. */
     copy.state = NULL;
@@ -202,20 +215,14 @@ static int read_archive(struct tar_job *job)
                                                    .find = find_any_id});
 }
 
-/* A key that may not change an ACL reads its entries as "digest:USER:x", which no password matches. */
 static void warn_of_hidden_digests(const struct tar *tar)
 {
-    for (size_t i = 0; i < tar->count; i++) {
-        struct acl_item item;
-        for (struct bytes acl = tar->list[i].acl; acl_next(&acl, &item);)
-            if (bytes_begin_with(item.id, "digest:") &&
-                memcmp((const char *)item.id.at + item.id.len - 2, ":x", 2) == 0) {
-                stderr_line("pactctl",
-                            "%s: the archive lacks the digests of its ACL list, so those users are locked out",
-                            tar->list[i].place);
-                return;
-            }
-    }
+    for (size_t i = 0; i < tar->count; i++)
+        if (tar_lacks_digests(&tar->list[i])) {
+            stderr_line("pactctl", "%s: the archive lacks the digests of its ACL list, so those users are locked out",
+                        tar->list[i].place);
+            return;
+        }
 }
 
 static void print_tar_summary(const struct tar_job *job)

@@ -5,7 +5,6 @@
 
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
-#include "replica/os/clock.h"
 
 #define INVITATION_ROW "%-18s %-7s %-16s %-5s %-20s %-20s %s\n"
 
@@ -30,12 +29,6 @@ static void print_invitation_json(const struct item_credential *item, const char
                          *invitation->name != '\0' ? invitation->name : NULL));
 }
 
-/* An expired invitation stays in the state for a while, and the state's time stands still while nothing is written. */
-static bool can_admit(const struct item_credential *item)
-{
-    return item->is_open && (item->is.expires_ns == 0 || item->is.expires_ns > clock_wall_ns());
-}
-
 static int list_invitations(struct tool *tool)
 {
     struct reply reply = {0};
@@ -46,7 +39,7 @@ static int list_invitations(struct tool *tool)
     if (code == EXIT_DONE && !tool->json)
         printf(INVITATION_ROW, "ID", "ROLE", "PRINCIPAL", "USES", "CREATED", "EXPIRES", "BY");
     for (struct query_item item; code == EXIT_DONE && reply_next(&reply, &item);) {
-        if (item.kind != ITEM_CREDENTIAL || !can_admit(&item.credential))
+        if (item.kind != ITEM_CREDENTIAL || !credentials_can_admit(&item.credential))
             continue;
         snprintf(id, sizeof id, "%" PRIx64, item.credential.is.id);
         if (tool->json)

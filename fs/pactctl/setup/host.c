@@ -82,19 +82,6 @@ int host_stage_servers(struct host *host, const char *list)
 
 /* --- the report --- */
 
-/* Returns the path as one word of a shell. The caller frees it. */
-static char *quote_for_shell(const char *path)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
-    if (path[strspn(path, plain)] == '\0')
-        return mem_text(path);
-    char *quoted = mem_alloc(4 * strlen(path) + sizeof "''"), *to = stpcpy(quoted, "'");
-    for (; *path != '\0'; path++)
-        to = *path == '\'' ? stpcpy(to, "'\\''") : mempcpy(to, path, 1);
-    memcpy(to, "'", sizeof "'");
-    return quoted;
-}
-
 /* Takes over the text. */
 static void add_command(json_t *commands, char *text)
 {

@@ -5,10 +5,12 @@
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/host_key.h"
+#include "fs/pactctl/setup/host_revoke.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
 #include "fs/pactctl/tool/runner.h"
+#include "proto/base/quantity.h"
 #include "replica/os/clock.h"
 
 /* A mount that has just been told of its new key needs a moment to come again. */
@@ -16,68 +18,9 @@ enum { SWITCH_MS = 2000, SWITCH_LOOK_MS = 50 };
 
 struct host_options {
     const char *name; /* NULL if the option is not given */
-    bool self, force;
+    uint64_t unseen_ms;
+    char given[8]; /* the letters of the options that are given */
 };
-
-/* Asks the connected replica what the tool's key is. */
-static int ask_own_key(struct tool *tool, struct item_credential *own)
-{
-    struct reply reply = {0};
-    struct query_item item = {0};
-    const int code = credentials_ask(tool, QUERY_OWN_KEY, "host", &reply);
-    reply_next(&reply, &item);
-    *own = item.credential;
-    reply_free(&reply);
-    return code;
-}
-
-static void print_changed(const struct tool *tool, const char *name, const struct result *result)
-{
-    if (tool->json)
-        json_print(json_pack("{s:s,s:I}", "name", name, "zxid", (json_int_t)result->zxid));
-}
-
-/* --- revoke --- */
-
-/* Returns the member that the host has announced, or 0. */
-static uint32_t find_member_of(struct tool *tool, const char *name)
-{
-    struct reply reply = {0};
-    uint32_t replica = 0;
-    ask(tool, &(struct query){.kind = QUERY_CREDENTIALS}, &reply);
-    for (struct query_item item; reply_next(&reply, &item);)
-        if (item.credential.is.kind == CREDENTIAL_HOST && strcmp(item.credential.is.name, name) == 0)
-            replica = item.credential.is.replica;
-    reply_free(&reply);
-    return replica;
-}
-
-/* `name` is NULL for the host of the tool's key. */
-static int revoke_host(struct tool *tool, const char *name)
-{
-    struct item_credential own = {0};
-    struct result result;
-    int code = credentials_open_session(tool);
-    if (code == EXIT_DONE && name == NULL)
-        code = ask_own_key(tool, &own);
-    if (code != EXIT_DONE)
-        return code;
-    if (name == NULL && own.is.kind != CREDENTIAL_HOST)
-        return fail("this key is not the own key of a host");
-    const uint32_t replica = name != NULL ? find_member_of(tool, name) : 0;
-    name = name != NULL ? name : own.is.name;
-    const struct op_credential op = {.action = CREDENTIAL_REVOKE, .name = bytes_of_text(name)};
-    code =
-        credentials_submit(tool, &op, name, "no host with a key of its own has this name; see pactctl hosts", &result);
-    if (code != EXIT_DONE)
-        return code;
-    if (replica != 0)
-        fail("warning: %s has run replica %u, so it knows replica.key; remove that member, and then see \"Changing "
-             "replica.key\" in pactfs-operations(7)",
-             name, replica);
-    print_changed(tool, name, &result);
-    return EXIT_DONE;
-}
 
 /* --- rekey --- */
 
@@ -88,16 +31,18 @@ static int obtain_key(struct host *host, struct host_key *key, const char *name)
     struct link_keys old;
     if (keys_read(path, &old, text, sizeof text) != ERR_OK)
         return fail("%s", text);
-    const int code = host_key_find(key, &host->dir, host->tool->address);
+    int code = host_key_find(key, &host->dir, host->tool->address);
+    if (code == EXIT_DONE && host_key_is_copied(key, name))
+        code = host_key_give_up_copy(key);
     if (code != EXIT_DONE)
         return code;
     if (key->state == HOST_KEY_NONE)
         return fail("%s: the cluster refuses this key; run pactctl join with a new invitation", path);
     if (key->state == HOST_KEY_SHARED)
-        return host_key_register(key, &old, name);
+        return host_key_register(key, &old, key->known.replicas_key, name);
     if (name != NULL && strcmp(name, key->known.is.name) != 0)
         return fail("this host has the name %s already", key->known.is.name);
-    return EXIT_DONE;
+    return host_key_renew(key);
 }
 
 /* The file names the replicas' public key too, so it follows a change of replica.key. */
@@ -175,7 +120,7 @@ static int check_nobody_shares(struct tool *tool, const char *name)
     uint64_t principal = 0;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     if (code == EXIT_DONE)
-        code = ask_own_key(tool, &own);
+        code = credentials_ask_own(tool, &own);
     if (code == EXIT_DONE && own.is.id == 0 && strcmp(own.principal, name) == 0)
         return fail("the shared key of %s is still in use on this host; %s", name, advice);
     if (code == EXIT_DONE)
@@ -190,21 +135,33 @@ static int check_nobody_shares(struct tool *tool, const char *name)
     return fail("the shared key of %s is still in use on %s (see pactctl hosts); %s", name, host, advice);
 }
 
-static int retire_shared_key(struct tool *tool, const char *name, bool force)
+static int retire_shared_key(struct tool *tool, const char *name, bool force, bool only_old)
 {
-    const struct op_credential op = {.action = CREDENTIAL_RETIRE_SHARED, .name = bytes_of_text(name)};
+    const struct op_credential op = {.action = only_old ? CREDENTIAL_RETIRE_OLD : CREDENTIAL_RETIRE_SHARED,
+                                     .name = bytes_of_text(name)};
     struct result result;
-    int code = force ? EXIT_DONE : check_nobody_shares(tool, name);
+    int code = force || only_old ? EXIT_DONE : check_nobody_shares(tool, name);
     if (code == EXIT_DONE)
         code = credentials_open_session(tool);
     if (code == EXIT_DONE)
-        code = credentials_submit(tool, &op, name, "no such principal", &result);
+        code = credentials_submit(tool, &op, name,
+                                  only_old ? "no such principal has a granted key" : "no such principal", &result);
     if (code == EXIT_DONE)
-        print_changed(tool, name, &result);
+        credentials_print_changed(tool, name, &result);
     return code;
 }
 
 /* --- the command --- */
+
+static bool has_option(const struct host_options *options, int letter)
+{
+    return strchr(options->given, letter) != NULL;
+}
+
+static bool has_only(const struct host_options *options, const char *letters)
+{
+    return options->given[strspn(options->given, letters)] == '\0';
+}
 
 /* `words` are the action and its argument, if it has one. */
 static int run_action(struct tool *tool, int count, char **words, const struct host_options *options)
@@ -213,28 +170,32 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     const char *name = argument != NULL ? argument : options->name;
     if (name != NULL && host_key_check_name(name) != EXIT_DONE)
         return EXIT_USAGE;
-    if (strcmp(action, "revoke") == 0 && options->self == (argument == NULL) && !options->force && !options->name)
-        return revoke_host(tool, argument);
-    if (strcmp(action, "rekey") == 0 && argument == NULL && !options->self && !options->force)
+    if (strcmp(action, "revoke") == 0 && has_only(options, "s") && has_option(options, 's') == (argument == NULL))
+        return host_revoke(tool, argument);
+    if (strcmp(action, "prune") == 0 && has_only(options, "un") && has_option(options, 'u') && argument == NULL)
+        return host_prune(tool, options->unseen_ms, has_option(options, 'n'));
+    if (strcmp(action, "rekey") == 0 && has_only(options, "N") && argument == NULL)
         return rekey_host(tool, options->name);
-    if (strcmp(action, "retire-shared-key") == 0 && !options->self && !options->name)
-        return retire_shared_key(tool, argument != NULL ? argument : "mount", options->force);
-    return usage("host takes revoke, rekey or retire-shared-key; see pactctl help host");
+    if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
+        return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
+                                 has_option(options, 'o'));
+    return usage("host takes revoke, prune, rekey or retire-shared-key; see pactctl help host");
 }
 
 int command_host(struct tool *tool, int count, char **words)
 {
-    static const struct option known[] = {{"name", required_argument, NULL, 'n'},
-                                          {"self", no_argument, NULL, 's'},
-                                          {"force", no_argument, NULL, 'f'},
-                                          {0}};
+    static const struct option known[] = {{"name", required_argument, NULL, 'N'},   {"self", no_argument, NULL, 's'},
+                                          {"force", no_argument, NULL, 'f'},        {"old", no_argument, NULL, 'o'},
+                                          {"unseen", required_argument, NULL, 'u'}, {0}};
     struct host_options options = {0};
-    for (int c; (c = getopt_long(count, words, "+", known, NULL)) != -1;) {
+    for (int c; (c = getopt_long(count, words, "+n", known, NULL)) != -1;) {
         if (c == '?')
             return usage("host: bad option or value: %s", words[optind - 1]);
-        options.name = c == 'n' ? optarg : options.name;
-        options.self |= c == 's';
-        options.force |= c == 'f';
+        if (c == 'u' && duration_parse(optarg, strlen(optarg), &options.unseen_ms) != ERR_OK)
+            return usage("host prune: --unseen takes a duration, such as 720h");
+        options.name = c == 'N' ? optarg : options.name;
+        if (!has_option(&options, c))
+            options.given[strlen(options.given)] = (char)c;
     }
     return run_action(tool, count - optind, words + optind, &options);
 }

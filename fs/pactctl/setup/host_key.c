@@ -6,6 +6,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "replica/os/replace_file.h"
+#include "replica/state/base/hash.h"
 
 /* --- talking to the cluster --- */
 
@@ -39,14 +40,15 @@ int host_key_ask(const char *servers, const struct link_keys *keys, struct item_
 static int submit_with(const char *servers, const struct link_keys *keys, const struct op_credential *op)
 {
     struct tool tool;
+    const struct request request = {.kind = OP_CREDENTIAL, .credential = *op};
     struct result result = {.code = connect_with(&tool, servers, keys, FOR_WRITES)};
     if (result.code == ERR_OK) {
-        if (state_version(client_lock(tool.client)) < STATE_VERSION_CREDENTIALS)
+        if (!state_knows(client_lock(tool.client), &request))
             result.code = ERR_NOT_SUPPORTED;
         client_unlock(tool.client);
     }
     if (result.code == ERR_OK)
-        tool_submit(&tool, &(struct request){.kind = OP_CREDENTIAL, .credential = *op}, &result);
+        tool_submit(&tool, &request, &result);
     tool_close(&tool);
     return result.code;
 }
@@ -68,12 +70,7 @@ static char *pending_path(const struct host_key *key)
 static bool load_key(struct host_key *key, const char *path)
 {
     char text[PATH_MAX];
-    char *content = access(path, F_OK) == 0 ? read_config_file(path, text, sizeof text) : NULL;
-    const bool is_key =
-        content != NULL && strlen(content) < sizeof key->content && keys_parse(content, &key->keys) == ERR_OK;
-    snprintf(key->content, sizeof key->content, "%s", is_key ? content : "");
-    free(content);
-    return is_key;
+    return keys_read_content(path, &key->keys, key->content, text, sizeof text) == ERR_OK;
 }
 
 /* Sets the state if the cluster accepts the file's key. Returns an exit code. */
@@ -88,6 +85,14 @@ static int try_file(struct host_key *key, const char *path, enum host_key_state 
     return EXIT_DONE;
 }
 
+static int try_pending(struct host_key *key)
+{
+    char *path = pending_path(key);
+    const int code = try_file(key, path, HOST_KEY_PENDING);
+    free(path);
+    return code;
+}
+
 int host_key_find(struct host_key *key, const struct config_dir *dir, const char *servers)
 {
     *key = (struct host_key){.dir = dir, .servers = servers};
@@ -95,10 +100,7 @@ int host_key_find(struct host_key *key, const struct config_dir *dir, const char
     key->replaces_shared = key->state == HOST_KEY_SHARED;
     if (code != EXIT_DONE || key->state == HOST_KEY_INSTALLED)
         return code;
-    char *path = pending_path(key);
-    code = try_file(key, path, HOST_KEY_PENDING);
-    free(path);
-    return code;
+    return try_pending(key);
 }
 
 int host_key_find_own(struct host_key *key, const struct config_dir *dir, const char *servers)
@@ -126,6 +128,39 @@ static void read_host_name(char name[LIMIT_HOST_BYTES + 1])
     gethostname(name, LIMIT_HOST_BYTES);
 }
 
+static void describe_machine(struct op_credential *op)
+{
+    char name[LIMIT_HOST_BYTES + 1], text[PATH_MAX];
+    read_host_name(name);
+    char *id = read_config_file("/etc/machine-id", text, sizeof text);
+    op->host_name = hash_bytes(name, strlen(name), 0);
+    op->machine = id != NULL && *id != '\0' ? hash_bytes(id, strlen(id), 0) : 0;
+    free(id);
+}
+
+bool host_key_is_copied(const struct host_key *key, const char *name)
+{
+    const struct credential_origin *origin = &key->known.is.origin;
+    struct op_credential here;
+    if (key->state != HOST_KEY_INSTALLED || origin->host_name == 0 || key->dir->files[FILE_REPLICA_KEY].old != NULL ||
+        (name != NULL && strcmp(name, key->known.is.name) == 0))
+        return false;
+    describe_machine(&here);
+    return here.host_name != origin->host_name ||
+           (origin->machine != 0 && here.machine != 0 && here.machine != origin->machine);
+}
+
+int host_key_give_up_copy(struct host_key *key)
+{
+    fail(
+        "note: mount.key was made for the host %s, so this host gets another key; if no machine needs the old key, run "
+        "pactctl host revoke %s",
+        key->known.is.name, key->known.is.name);
+    key->state = HOST_KEY_SHARED;
+    key->replaces_shared = true;
+    return try_pending(key);
+}
+
 static void choose_default_name(char name[LIMIT_HOST_BYTES + 1])
 {
     read_host_name(name);
@@ -137,9 +172,10 @@ static void choose_default_name(char name[LIMIT_HOST_BYTES + 1])
 }
 
 /* A pending key that the cluster does not know is used again, because its request may still be under way. */
-static int prepare_key(struct host_key *key, const struct link_keys *sponsor, uint8_t public_key[LINK_KEY_BYTES])
+static int prepare_key(struct host_key *key, const uint8_t replicas_key[LINK_KEY_BYTES],
+                       uint8_t public_key[LINK_KEY_BYTES])
 {
-    if (keys_make_content(key->content, sponsor->public_key, key->content, public_key) != ERR_OK ||
+    if (keys_make_content(key->content, replicas_key, key->content, public_key) != ERR_OK ||
         keys_parse(key->content, &key->keys) != ERR_OK)
         return fail("no source of random numbers is available");
     if (key->state == HOST_KEY_INSTALLED)
@@ -174,18 +210,24 @@ static bool is_final_refusal(int code)
            code == ERR_NOT_SUPPORTED;
 }
 
-int host_key_register(struct host_key *key, const struct link_keys *sponsor, const char *name)
+int host_key_register(struct host_key *key, const struct link_keys *sponsor, const uint8_t replicas_key[LINK_KEY_BYTES],
+                      const char *name)
 {
     char default_name[LIMIT_HOST_BYTES + 1];
     uint8_t public_key[LINK_KEY_BYTES];
     choose_default_name(default_name);
-    const int code = prepare_key(key, sponsor, public_key);
+    const int code = prepare_key(key, replicas_key, public_key);
     if (code != EXIT_DONE)
         return code;
-    const struct op_credential op = {.action = CREDENTIAL_ADD_HOST,
-                                     .name = bytes_of_text(name != NULL ? name : default_name),
-                                     .exact_name = name != NULL,
-                                     .key = {public_key, sizeof public_key}};
+    struct op_credential op = {.action = CREDENTIAL_ADD_HOST,
+                               .name = bytes_of_text(name != NULL ? name : default_name),
+                               .exact_name = name != NULL,
+                               .key = {public_key, sizeof public_key},
+                               .under = principal_key_name(replicas_key),
+                               .copied_from = key->known.is.id,
+                               .has_only_own_key = key->dir->files[FILE_MOUNT_KEY].old == NULL ||
+                                                   key->known.is.origin.has_only_own_key};
+    describe_machine(&op);
     const bool was_known = key->state >= HOST_KEY_PENDING;
     const int submitted = submit_with(key->servers, sponsor, &op);
     /* The answer can be lost with a one-time token's link, so only the new key itself tells whether it is stored. */
@@ -199,15 +241,61 @@ int host_key_register(struct host_key *key, const struct link_keys *sponsor, con
     return submitted == ERR_OK ? fail_at_cluster(key, asked) : explain_refusal(key, submitted, op.name.at);
 }
 
+/* The answer can be lost with the token's link, so the token itself tells whether it has ended. */
+int host_key_use_up(const struct host_key *key, const struct link_keys *token)
+{
+    const struct credential *host = &key->known.is;
+    const struct op_credential op = {
+        .action = CREDENTIAL_ADD_HOST, .name = bytes_of_text(host->name), .key = {host->key, sizeof host->key}};
+    struct item_credential offer;
+    const int code = submit_with(key->servers, token, &op);
+    if (code == ERR_OK || code == ERR_BAD_KEY || code == ERR_ACCESS ||
+        host_key_ask(key->servers, token, &offer) == ERR_BAD_KEY)
+        return EXIT_DONE;
+    return fail_at_cluster(key, code);
+}
+
+/* Before state version 15, the host keeps its secret. */
+int host_key_renew(struct host_key *key)
+{
+    const struct credential *host = &key->known.is;
+    uint8_t public_key[LINK_KEY_BYTES];
+    const struct op_credential op = {.action = CREDENTIAL_RENEW,
+                                     .id = host->origin.under != 0 ? host->origin.under
+                                                                   : principal_key_name(key->keys.public_key),
+                                     .key = {public_key, sizeof public_key},
+                                     .under = principal_key_name(key->known.replicas_key)};
+    if (key->state != HOST_KEY_INSTALLED || (op.id == op.under && key->keys.name == principal_key_name(host->key)))
+        return EXIT_DONE;
+    struct host_key next = *key;
+    char *path = pending_path(key);
+    if (load_key(&next, path) && next.keys.name == key->keys.name)
+        *next.content = '\0'; /* An interrupted join has left a copy of the present key. */
+    free(path);
+    next.state = HOST_KEY_NEW;
+    if (prepare_key(&next, key->known.replicas_key, public_key) != EXIT_DONE)
+        return EXIT_FAILED;
+    const int code = submit_with(key->servers, &key->keys, &op);
+    if (code == ERR_OK)
+        *key = next;
+    if (code == ERR_OK || code == ERR_NOT_SUPPORTED)
+        return EXIT_DONE;
+    if (code == ERR_EXISTS)
+        return fail("a copy of this host's key has been renewed elsewhere; run pactctl host revoke %s, and join again",
+                    host->name);
+    return fail_at_cluster(key, code);
+}
+
 /* --- the end --- */
 
 int host_key_announce(struct host_key *key, uint32_t replica)
 {
     char host_name[LIMIT_HOST_BYTES + 1];
     read_host_name(host_name);
-    const struct op_credential op = {.action = CREDENTIAL_ANNOUNCE,
-                                     .name = bytes_of_text(key->replaces_shared ? host_name : ""),
-                                     .replica = replica};
+    struct op_credential op = {.action = CREDENTIAL_ANNOUNCE,
+                               .name = bytes_of_text(key->replaces_shared ? host_name : ""),
+                               .replica = replica};
+    describe_machine(&op);
     const int code = submit_with(key->servers, &key->keys, &op);
     return code == ERR_OK ? EXIT_DONE : fail_at_cluster(key, code);
 }

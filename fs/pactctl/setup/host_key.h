@@ -13,7 +13,7 @@
 
 enum host_key_state {
     HOST_KEY_NONE,      /* The cluster accepts no key of this host. */
-    HOST_KEY_SHARED,    /* mount.key is a shared key. */
+    HOST_KEY_SHARED,    /* mount.key is a shared key, or a copy of another host's key. */
     HOST_KEY_PENDING,   /* The cluster knows the host by joining.key, from an earlier command. */
     HOST_KEY_NEW,       /* The same, from this command. */
     HOST_KEY_INSTALLED, /* The cluster knows the host by mount.key. */
@@ -39,7 +39,18 @@ int host_key_find(struct host_key *key, const struct config_dir *dir, const char
 int host_key_find_own(struct host_key *key, const struct config_dir *dir, const char *servers);
 /* Has the cluster store the host's key, which is made unless the host has one of its own. `sponsor` is a token or a
  * shared key. `name` is the host's name, or NULL for a free name like the host name. Returns an exit code. */
-int host_key_register(struct host_key *key, const struct link_keys *sponsor, const char *name);
+int host_key_register(struct host_key *key, const struct link_keys *sponsor, const uint8_t replicas_key[LINK_KEY_BYTES],
+                      const char *name);
+/* Uses up a one-time token for a host that has its key already. Returns an exit code. */
+int host_key_use_up(const struct host_key *key, const struct link_keys *token);
+/* Gives a host with its own key a new secret if replica.key has changed. The state is HOST_KEY_NEW then. Returns an
+ * exit code. */
+int host_key_renew(struct host_key *key);
+/* Returns whether mount.key was made on a machine with another host name or machine id. `name` is the name that the
+ * user wants, or NULL. A member is never a copy, and neither is a host for which the user gives the key's own name. */
+bool host_key_is_copied(const struct host_key *key, const char *name);
+/* Treats a copied key as a shared one, so that the host gets another. Returns an exit code. */
+int host_key_give_up_copy(struct host_key *key);
 /* Call it when mount.key has the key. It tells the cluster the host's member (0 for none), and has running mounts
  * change to the key. Returns an exit code. */
 int host_key_announce(struct host_key *key, uint32_t replica);

@@ -34,7 +34,8 @@ static int attach_key(struct tool *tool, const char *path, bool of_replica, stru
     char text[PATH_MAX];
     struct link_keys keys;
     struct cluster cluster;
-    if (keys_read(path, &keys, text, sizeof text) != ERR_OK)
+    char *content = of_replica ? invitation->replica_key : invitation->mount_key;
+    if (keys_read_content(path, &keys, content, text, sizeof text) != ERR_OK)
         return fail("%s", text);
     if (keys.replica != of_replica)
         return fail(of_replica ? "%s is not a key of the replicas" : "%s is the key of the replicas", path);
@@ -42,11 +43,6 @@ static int attach_key(struct tool *tool, const char *path, bool of_replica, stru
     if (cluster_ask(tool, &cluster, text, sizeof text) != ERR_OK)
         return fail("cannot invite with %s: %s", path, text);
     snprintf(invitation->servers, sizeof invitation->servers, "%s", cluster.servers);
-    char *content = read_config_file(path, text, sizeof text);
-    if (content == NULL)
-        return fail("%s", text);
-    snprintf(of_replica ? invitation->replica_key : invitation->mount_key, INVITATION_KEY_BYTES, "%s", content);
-    free(content);
     return EXIT_DONE;
 }
 
@@ -126,6 +122,7 @@ static int add_token(struct tool *tool, struct invite *invite)
     if (keys_make_content(NULL, tool->keys.public_key, invitation->mount_key, public_key) != ERR_OK)
         return fail("no source of random numbers is available");
     op.key = (struct bytes){public_key, sizeof public_key};
+    op.under = principal_key_name(tool->keys.public_key);
     if (invite->with_replica) {
         invitation_seal(invitation, seal);
         op.seal = (struct bytes){seal, sizeof seal};

@@ -92,24 +92,6 @@ static int ask_cluster(struct join *join)
 
 /* --- what the host already has --- */
 
-static int check_key(const struct join *join, enum config_file file, const struct link_keys *invited)
-{
-    const char *path = join->host.dir.files[file].path;
-    char text[PATH_MAX];
-    struct link_keys own;
-    if (!host_has(&join->host, file))
-        return EXIT_DONE;
-    if (keys_read(path, &own, text, sizeof text) != ERR_OK)
-        return fail("%s", text);
-    const uint8_t *cluster_key = (invited->present ? invited : &join->mount_keys)->public_key;
-    if (memcmp(own.public_key, cluster_key, LINK_KEY_BYTES) != 0)
-        return fail("%s belongs to another cluster; join does not overwrite it", path);
-    const bool is_final = invited->present && !(file == FILE_MOUNT_KEY && has_token(join)); /* `redeem` checks that. */
-    if (is_final && !keys_equal(&own, invited))
-        return fail("%s is another key of this cluster; delete it first to use the key of the invitation", path);
-    return EXIT_DONE;
-}
-
 static bool have_common_server(const char *list, const char *other)
 {
     char *padded = mem_format(",%s,", other), *copy = mem_text(list), *rest = copy;
@@ -122,6 +104,34 @@ static bool have_common_server(const char *list, const char *other)
     free(copy);
     free(padded);
     return found;
+}
+
+/* After a change of replica.key, only the addresses show that a host's old key is one of this cluster. */
+static bool may_have_missed_key_change(const struct join *join)
+{
+    char list[SERVERS_TEXT_BYTES], text[PATH_MAX];
+    return has_token(join) &&
+           server_file_read(join->host.dir.files[FILE_SERVERS].path, list, sizeof list, text, sizeof text) == ERR_OK &&
+           have_common_server(list, join->invitation.servers);
+}
+
+static int check_key(const struct join *join, enum config_file file, const struct link_keys *invited)
+{
+    const char *path = join->host.dir.files[file].path;
+    char text[PATH_MAX];
+    struct link_keys own;
+    if (!host_has(&join->host, file))
+        return EXIT_DONE;
+    if (keys_read(path, &own, text, sizeof text) != ERR_OK)
+        return fail("%s", text);
+    const uint8_t *cluster_key = (invited->present ? invited : &join->mount_keys)->public_key;
+    if (memcmp(own.public_key, cluster_key, LINK_KEY_BYTES) != 0 &&
+        !(file == FILE_MOUNT_KEY && may_have_missed_key_change(join)))
+        return fail("%s belongs to another cluster; join does not overwrite it", path);
+    const bool is_final = invited->present && !(file == FILE_MOUNT_KEY && has_token(join)); /* `redeem` checks that. */
+    if (is_final && !keys_equal(&own, invited))
+        return fail("%s is another key of this cluster; delete it first to use the key of the invitation", path);
+    return EXIT_DONE;
 }
 
 /* A key identifies the host's cluster. On a host without a key, only the addresses can. */

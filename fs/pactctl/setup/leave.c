@@ -110,10 +110,18 @@ static int leave_ensemble(struct leave *leave)
 static int find_own_key(struct leave *leave)
 {
     struct tool *tool = leave->host.tool;
+    char text[PATH_MAX];
+    struct link_keys keys;
+    if (host_has(&leave->host, FILE_MOUNT_KEY) &&
+        keys_read(leave->host.dir.files[FILE_MOUNT_KEY].path, &keys, text, sizeof text) != ERR_OK)
+        return fail("cannot revoke the key: %s" WITH_FORCE, text);
     if (!tool->is_given && find_servers(tool) != EXIT_DONE)
         return EXIT_FAILED;
     const char *servers = tool->is_given ? tool->address : tool->servers;
     const int code = host_key_find_own(&leave->key, &leave->host.dir, servers);
+    if (code == ERR_OK && host_key_is_copied(&leave->key, NULL))
+        fail("warning: mount.key was made for the host %s; each machine with a copy of that key must join again",
+             leave->key.known.is.name);
     return code == ERR_OK ? EXIT_DONE : fail("cannot ask %s about this host: %s" WITH_FORCE, servers, error_text(code));
 }
 

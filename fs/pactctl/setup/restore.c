@@ -12,7 +12,9 @@
 #include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/mounts.h"
 #include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/setup/remaining_access.h"
 #include "fs/pactctl/setup/setup.h"
+#include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
@@ -29,6 +31,8 @@ struct restore_command {
     struct data_dir data;
     bool force, again;
     struct state *backup;
+    char witness[SERVER_ADDRESS_BYTES]; /* the member of the cluster `running` that has the newest state */
+    uint64_t witness_zxid;
     bool is_own_running;                /* This host's replica answers. */
     uint8_t own[CLUSTER_ID_BYTES];      /* the cluster of its data; zeros: it has none, or does not answer */
     uint8_t running[CLUSTER_ID_BYTES];  /* the same, or else the cluster of another member that answers */
@@ -47,6 +51,7 @@ struct inquiry {
     const struct link_keys *keys;
     pthread_t thread;
     bool has_answered;
+    uint64_t zxid;
     uint8_t cluster[CLUSTER_ID_BYTES];
 };
 
@@ -61,8 +66,10 @@ static void *ask_server(void *arg)
         client_status(inquiry->server, inquiry->keys, ANSWER_MS, &reply, text, sizeof text) == ERR_OK &&
         decode_message((struct bytes){reply.at, reply.len}, arena, &message) == ERR_OK &&
         message.kind == MESSAGE_STATUS_REPLY;
-    if (inquiry->has_answered)
+    if (inquiry->has_answered) {
         memcpy(inquiry->cluster, message.status.cluster, CLUSTER_ID_BYTES);
+        inquiry->zxid = message.status.zxid;
+    }
     arena_free(arena);
     buffer_free(&reply);
     return NULL;
@@ -88,6 +95,11 @@ static int survey(struct restore_command *restore)
         pthread_join(inquiries[i].thread, NULL);
         if (!names_cluster(restore->running))
             memcpy(restore->running, inquiries[i].cluster, CLUSTER_ID_BYTES);
+        if (names_cluster(restore->running) && inquiries[i].zxid > restore->witness_zxid &&
+            memcmp(restore->running, inquiries[i].cluster, CLUSTER_ID_BYTES) == 0) {
+            snprintf(restore->witness, sizeof restore->witness, "%s", inquiries[i].server);
+            restore->witness_zxid = inquiries[i].zxid;
+        }
     }
     restore->is_own_running = inquiries[0].has_answered;
     memcpy(restore->own, inquiries[0].cluster, CLUSTER_ID_BYTES);
@@ -111,6 +123,21 @@ static int choose_replaced(struct restore_command *restore)
                                                                                   : state_cluster(restore->backup);
     memcpy(restore->replaces, replaces, CLUSTER_ID_BYTES);
     return EXIT_DONE;
+}
+
+/* Every member must stage the same state, so the backup is left as it is, and the operator is told. */
+static void name_undone_changes(const struct restore_command *restore)
+{
+    bool is_stale;
+    struct tree_load load = {.stale = &is_stale};
+    struct tool witness = {0};
+    tool_use(&witness, restore->witness, &restore->host.tool->less_keys);
+    if (restore->witness_zxid != 0 && connect_and_load_tree(&witness, &load) == EXIT_DONE)
+        warn_before_restore(load.copy, restore->backup);
+    else if (state_next_credential(restore->backup, 0) != NULL)
+        fail("warning: no member says which hosts were revoked since the backup; afterwards check pactctl hosts and "
+             "pactctl invitations");
+    state_free(load.copy);
 }
 
 /* --- staging the backup --- */
@@ -218,8 +245,10 @@ static int run_restore(struct restore_command *restore)
         code = choose_replaced(restore);
     if (code == EXIT_DONE)
         code = open_data(restore);
-    if (code == EXIT_DONE)
+    if (code == EXIT_DONE) {
+        name_undone_changes(restore);
         code = stage(restore);
+    }
     if (code == EXIT_DONE)
         code = start_restored(host, true);
     if (code == EXIT_DONE)

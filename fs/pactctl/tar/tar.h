@@ -65,6 +65,9 @@ struct tar_written {
 };
 /* Writes a znode with its subtree. On failure, returns false with a message in `text`. */
 bool tar_write(const struct node *top, FILE *to, struct tar_written *written, char *text, size_t text_len);
+struct tar;
+/* Works like tar_write followed by tar_read, except that the top has the path "" even if it is a file. */
+bool tar_of_tree(const struct node *top, struct tar *tar, char *text, size_t text_len);
 
 /* --- tar_input.c --- */
 
@@ -82,11 +85,17 @@ struct tar {
 /* Reads a whole archive, which may be compressed or come from another program. On failure, returns false, and `text`
  * says what is wrong and where. Call tar_free even then. */
 bool tar_read(const char *path, struct tar *tar, char *text, size_t text_len);
+struct tar_member;
+/* Adds a copy of one member. The top may be a file. Fails as tar_read does. */
+bool tar_add(struct tar *tar, const struct tar_member *member, char *text, size_t text_len);
 void tar_free(struct tar *tar);
 /* Returns the znode with this path, or NULL. */
 struct tar_znode *tar_find(const struct tar *tar, const char *path, size_t len);
 /* For a hard link, returns the name that has the file's content. Otherwise returns `znode`. */
 const struct tar_znode *tar_first_name(const struct tar *tar, const struct tar_znode *znode);
+const struct tar_xattr *tar_xattr_named(const struct tar_znode *znode, struct bytes name); /* NULL if there is none */
+/* A key that may not change an ACL reads its entries as "digest:USER:x", which no password matches. */
+bool tar_lacks_digests(const struct tar_znode *znode);
 
 /* --- tar_requests.c --- */
 
@@ -103,6 +112,8 @@ struct tar_maker {
     int (*find)(void *arg, const char *place, struct where at, uint64_t *id);
     void *arg;
 };
+/* Returns the operation that creates the znode. A directory's mode lets the owner fill the directory. */
+struct op_create tar_create_operation(const struct tar_znode *znode, struct where at);
 /* Returns the request that gives a znode the mode, owner and times of `stat`. */
 struct request tar_attributes_request(struct where at, const struct node_stat *stat);
 /* Sets each znode's destination below `below`, which is "" for the root or a path like "/a/b". The archive borrows

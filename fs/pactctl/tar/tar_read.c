@@ -24,6 +24,7 @@ struct tar_place {
 struct tar_reader {
     struct tar *tar;
     struct tar_member member;
+    bool takes_any_top;
     uint64_t members, told; /* How many members were read, and how many the archive declares (0 if it does not). */
     char *text;
     size_t text_len;
@@ -88,6 +89,23 @@ struct tar_znode *tar_find(const struct tar *tar, const char *path, size_t len)
 const struct tar_znode *tar_first_name(const struct tar *tar, const struct tar_znode *znode)
 {
     return znode->link != NULL ? tar_find(tar, znode->link, strlen(znode->link)) : znode;
+}
+
+const struct tar_xattr *tar_xattr_named(const struct tar_znode *znode, struct bytes name)
+{
+    for (size_t i = 0; i < znode->xattr_count; i++)
+        if (bytes_are(name, znode->xattrs[i].name))
+            return &znode->xattrs[i];
+    return NULL;
+}
+
+bool tar_lacks_digests(const struct tar_znode *znode)
+{
+    struct acl_item item;
+    for (struct bytes acl = znode->acl; acl_next(&acl, &item);)
+        if (bytes_begin_with(item.id, "digest:") && memcmp((const char *)item.id.at + item.id.len - 2, ":x", 2) == 0)
+            return true;
+    return false;
 }
 
 /* The new znode takes ownership of `path`. */
@@ -288,7 +306,8 @@ static struct tar_znode *make_place(const struct tar_reader *reader, const char 
     const bool is_directory = reader->member.type == TAR_TYPE_DIRECTORY;
     struct tar_znode *znode = tar_find(reader->tar, path, strlen(path));
     if (znode == NULL && need_parents(reader, path) &&
-        (*path != '\0' || is_directory || refuse_member(reader, path, "the top of an archive is a directory")))
+        (*path != '\0' || is_directory || reader->takes_any_top ||
+         refuse_member(reader, path, "the top of an archive is a directory")))
         return add_znode(reader->tar, mem_text(path));
     if (znode == NULL)
         return NULL;
@@ -407,6 +426,17 @@ static bool read_members(struct tar_reader *reader, struct tar_parser *parser)
     else
         snprintf(reader->text, reader->text_len, "after %" PRIu64 " members: %s", reader->members, wrong);
     return false;
+}
+
+bool tar_add(struct tar *tar, const struct tar_member *member, char *text, size_t text_len)
+{
+    struct tar_reader reader = {
+        .tar = tar, .member = *member, .takes_any_top = true, .text = text, .text_len = text_len};
+    if (!take_member(&reader))
+        return false;
+    assert(tar->list != NULL);
+    return !has_reserved_name(&tar->list[tar->count - 1]) ||
+           refuse_member(&reader, member->path, "the name .pact is reserved");
 }
 
 bool tar_read(const char *path, struct tar *tar, char *text, size_t text_len)

@@ -60,30 +60,35 @@ static uint32_t smaller(uint32_t a, uint32_t b)
     return a < b ? a : b;
 }
 
+struct op_create tar_create_operation(const struct tar_znode *znode, struct where at)
+{
+    const struct node_stat *stat = &znode->stat;
+    return (struct op_create){.at = at,
+                              .kind = stat->any_kind ? KIND_DIRECTORY : stat->kind,
+                              .any_kind = stat->any_kind,
+                              .no_data = stat->no_data,
+                              .mode = stat->mode | (stat->kind == KIND_DIRECTORY ? OWNER_MAY_ALL : 0),
+                              .uid = stat->uid,
+                              .gid = stat->gid,
+                              .lifetime = {.container = stat->container, .ttl_ms = stat->ttl_ms},
+                              .data = znode->data,
+                              .acl = znode->acl};
+}
+
 /* Later requests increase aversion and cversion, so the restored values are lower by that much. A directory gets its
  * mode at the end, since a key that acts as its owner could not fill one that is read-only. */
 static struct request restore_of(const struct tar_znode *znode, bool replaces)
 {
     const struct node_stat *stat = &znode->stat;
     struct request request = {.kind = OP_RESTORE};
-    request.restore =
-        (struct op_restore){.create = {.at = znode->at,
-                                       .kind = stat->any_kind ? KIND_DIRECTORY : stat->kind,
-                                       .any_kind = stat->any_kind,
-                                       .no_data = stat->no_data,
-                                       .mode = stat->mode | (stat->kind == KIND_DIRECTORY ? OWNER_MAY_ALL : 0),
-                                       .uid = stat->uid,
-                                       .gid = stat->gid,
-                                       .lifetime = {.container = stat->container, .ttl_ms = stat->ttl_ms},
-                                       .data = znode->data,
-                                       .acl = znode->acl},
-                            .replace = replaces,
-                            .version = stat->version,
-                            .aversion = stat->aversion - needs_attributes(znode),
-                            .cversion = stat->cversion - smaller(stat->cversion, znode->counted),
-                            .sequence = stat->sequence,
-                            .btime_ns = stat->btime_ns,
-                            .data_mtime_ns = stat->data_mtime_ns};
+    request.restore = (struct op_restore){.create = tar_create_operation(znode, znode->at),
+                                          .replace = replaces,
+                                          .version = stat->version,
+                                          .aversion = stat->aversion - needs_attributes(znode),
+                                          .cversion = stat->cversion - smaller(stat->cversion, znode->counted),
+                                          .sequence = stat->sequence,
+                                          .btime_ns = stat->btime_ns,
+                                          .data_mtime_ns = stat->data_mtime_ns};
     return request;
 }
 

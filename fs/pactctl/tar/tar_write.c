@@ -28,6 +28,7 @@ struct waiting_name {
 
 struct tar_writer {
     FILE *to;
+    struct tar *into; /* If this is not NULL, it gets the members in place of the file. */
     struct first_name *first_names;
     struct tar_written counted;
     uint8_t *data; /* The data of the current znode, and one more byte. */
@@ -60,8 +61,9 @@ static bool put_noted(struct tar_writer *writer, struct tar_member member)
 {
     member.xattrs = writer->xattrs;
     member.xattr_count = writer->xattr_count;
-    const bool put = tar_pack_member(writer->to, &member);
-    if (!put)
+    const bool put = writer->into != NULL ? tar_add(writer->into, &member, writer->text, writer->text_len)
+                                          : tar_pack_member(writer->to, &member);
+    if (!put && writer->into == NULL)
         snprintf(writer->text, writer->text_len, "the archive cannot be written: %s", strerror(errno));
     while (writer->xattr_count > 0)
         free(writer->xattrs[--writer->xattr_count].name);
@@ -214,7 +216,7 @@ static bool visit_tree(struct tar_writer *writer, const struct node *top, name_v
         node_stat(next.node, &stat);
         const bool is_top = next.node == top, is_directory = stat.kind == KIND_DIRECTORY;
         size_t len = next.directory_len;
-        if (!is_top || !is_directory)
+        if (!is_top || (!is_directory && writer->into == NULL))
             len = set_path_end(writer, set_path_end(writer, len, node_name(next.node).at), is_directory ? "/" : "");
         goes_on = visit(writer, next.node, &stat, is_top);
         if (is_directory)
@@ -225,13 +227,10 @@ static bool visit_tree(struct tar_writer *writer, const struct node *top, name_v
     return goes_on;
 }
 
-bool tar_write(const struct node *top, FILE *to, struct tar_written *written, char *text, size_t text_len)
+static bool put_tree(struct tar_writer writer, const struct node *top, struct tar_written *written)
 {
-    struct tar_writer writer = {.to = to, .text = text, .text_len = text_len};
     struct first_name *first, *next;
-    bool put = visit_tree(&writer, top, count_name) && visit_tree(&writer, top, put_name);
-    if (put && !(put = tar_pack_end(to)))
-        snprintf(text, text_len, "the archive cannot be written: %s", strerror(errno));
+    const bool put = visit_tree(&writer, top, count_name) && visit_tree(&writer, top, put_name);
     *written = writer.counted;
     free(writer.data);
     free(writer.path);
@@ -244,4 +243,20 @@ bool tar_write(const struct node *top, FILE *to, struct tar_written *written, ch
         free(first);
     }
     return put;
+}
+
+bool tar_write(const struct node *top, FILE *to, struct tar_written *written, char *text, size_t text_len)
+{
+    if (!put_tree((struct tar_writer){.to = to, .text = text, .text_len = text_len}, top, written))
+        return false;
+    const bool has_end = tar_pack_end(to);
+    if (!has_end)
+        snprintf(text, text_len, "the archive cannot be written: %s", strerror(errno));
+    return has_end;
+}
+
+bool tar_of_tree(const struct node *top, struct tar *tar, char *text, size_t text_len)
+{
+    return put_tree((struct tar_writer){.into = tar, .text = text, .text_len = text_len}, top,
+                    &(struct tar_written){0});
 }

@@ -174,7 +174,7 @@ int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply)
     return code == EXIT_DONE ? ask_or_copy(tool, kind, true, reply) : code;
 }
 
-int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state)
+int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state, bool *is_missing)
 {
     struct query query = {
         .kind = QUERY_PAST, .at = where_of(path), .depth = QUERY_ALL_BELOW, .detail = TELL_CONTENT, .moment = *moment};
@@ -191,6 +191,10 @@ int ask_past(struct tool *tool, const char *path, const struct moment *moment, s
     reply_free(&reply);
     if (code == ERR_OK || code == ERR_NOT_SUPPORTED)
         return EXIT_DONE;
+    if (code == ERR_NO_NODE && is_missing != NULL) {
+        *is_missing = true;
+        return EXIT_DONE;
+    }
     if (code == ERR_TOO_EARLY)
         return fail("the log does not go back so far");
     if (code == ERR_TOO_BIG)

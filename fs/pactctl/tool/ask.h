@@ -32,8 +32,9 @@ int ask_access(struct tool *tool, const char *path, struct reply *reply, struct 
 /* Connects, then runs a query that takes no path. Returns an exit code. */
 int ask_all(struct tool *tool, enum query_kind kind, struct reply *reply);
 /* Fetches the subtree at a path as it was at `moment`, as a view (query_view) that the caller owns. Leaves *state
- * unchanged if the replicas can show the past only for the whole tree. Returns an exit code. */
-int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state);
+ * unchanged if the replicas can show the past only for the whole tree. Unless `is_missing` is NULL, a missing znode
+ * sets that flag and is no error. Returns an exit code. */
+int ask_past(struct tool *tool, const char *path, const struct moment *moment, struct state **state, bool *is_missing);
 /* Returns whether an error code is about the path rather than about the replicas. */
 bool is_of_path(int code);
 /* Prints why a query failed, and returns EXIT_FAILED. The message names the path if the path is the cause. */

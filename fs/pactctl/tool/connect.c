@@ -302,13 +302,17 @@ static int fetch_root(struct tool *tool, struct state **state)
     return whole || !root ? fetch_state(tool, NULL, state) : fetch_view(tool, "/", true, state);
 }
 
-static int fetch_below(struct tool *tool, const char *path, struct state **state)
+static int fetch_below(struct tool *tool, const char *path, bool may_be_missing, struct state **state)
 {
     if (where_of(path).path.len == 0)
         return fetch_root(tool, state);
     struct reply reply = {0};
     struct query_item item = {0};
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
+    if (code == EXIT_DONE && may_be_missing && ask_stat(tool, where_of(path), &item.node.stat) == ERR_NO_NODE) {
+        tool_close(tool);
+        return EXIT_DONE;
+    }
     if (code == EXIT_DONE)
         code = ask_path(tool, path, 0, TELL_STAT, &reply, &item);
     reply_free(&reply);
@@ -323,19 +327,20 @@ static int fetch_below(struct tool *tool, const char *path, struct state **state
     return code;
 }
 
-static int fetch_past(struct tool *tool, const struct moment *moment, const char **path, struct state **state)
+static int fetch_past(struct tool *tool, const struct moment *moment, const char **path, bool may_be_missing,
+                      struct state **state)
 {
     const struct where at = where_of(*path);
-    bool root, whole;
+    bool root, whole, is_missing = false;
     int code = ask_reach(tool, &root, &whole);
     const bool is_part = at.path.len > 0 || (root && !whole);
     *state = NULL;
     if (code == EXIT_DONE && is_part)
-        code = ask_past(tool, *path, moment, state);
+        code = ask_past(tool, *path, moment, state, may_be_missing ? &is_missing : NULL);
     tool_close(tool);
     if (*state != NULL && at.path.len > 0)
         *path = (const char *)at.path.at + at.path.len - last_name_bytes(at);
-    return code != EXIT_DONE || *state != NULL ? code : fetch_state(tool, moment, state);
+    return code != EXIT_DONE || *state != NULL || is_missing ? code : fetch_state(tool, moment, state);
 }
 
 int connect_and_load_tree(struct tool *tool, struct tree_load *load)
@@ -345,8 +350,8 @@ int connect_and_load_tree(struct tool *tool, struct tree_load *load)
     if (load->path == NULL)
         return fetch_backup(tool, load->stale, &load->copy);
     if (load->moment != NULL && (load->moment->zxid != 0 || load->moment->ns != 0))
-        return fetch_past(tool, load->moment, &load->path, &load->copy);
-    return fetch_below(tool, load->path, &load->copy);
+        return fetch_past(tool, load->moment, &load->path, load->may_be_missing, &load->copy);
+    return fetch_below(tool, load->path, load->may_be_missing, &load->copy);
 }
 
 /* --- the client --- */

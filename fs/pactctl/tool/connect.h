@@ -25,6 +25,7 @@ struct tree_load {
     const char *path;
     /* With `path`: the moment in the past. NULL or a zeroed moment means now. */
     const struct moment *moment;
+    bool may_be_missing; /* With `path`: a missing znode is no error, and leaves `copy` NULL. */
     /* Without `path`: if this is not NULL and no server has a leader, the copy comes from the server whose log goes
      * furthest, and *stale becomes true. */
     bool *stale;

@@ -2,6 +2,7 @@
 
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "replica/os/clock.h"
 
 int credentials_ask(struct tool *tool, enum query_kind kind, const char *what, struct reply *reply)
 {
@@ -27,7 +28,12 @@ int credentials_open_session(struct tool *tool)
 int credentials_submit(struct tool *tool, const struct op_credential *op, const char *what, const char *missing,
                        struct result *result)
 {
-    tool_submit(tool, &(struct request){.kind = OP_CREDENTIAL, .credential = *op}, result);
+    const struct request request = {.kind = OP_CREDENTIAL, .credential = *op};
+    const bool is_known = state_knows(client_lock(tool->client), &request);
+    client_unlock(tool->client);
+    if (!is_known)
+        return fail_as_too_old();
+    tool_submit(tool, &request, result);
     switch (result->code) {
     case ERR_OK:
         return EXIT_DONE;
@@ -41,4 +47,27 @@ int credentials_submit(struct tool *tool, const struct op_credential *op, const 
     default:
         return fail("%s: %s", what, error_text(result->code));
     }
+}
+
+int credentials_ask_own(struct tool *tool, struct item_credential *own)
+{
+    struct reply reply = {0};
+    struct query_item item = {0};
+    const int code = credentials_ask(tool, QUERY_OWN_KEY, "host", &reply);
+    reply_next(&reply, &item);
+    *own = item.credential;
+    reply_free(&reply);
+    return code;
+}
+
+void credentials_print_changed(const struct tool *tool, const char *name, const struct result *result)
+{
+    if (tool->json)
+        json_print(json_pack("{s:s,s:I}", "name", name, "zxid", (json_int_t)result->zxid));
+}
+
+/* An expired invitation stays in the state for a while, and the state's time stands still while nothing is written. */
+bool credentials_can_admit(const struct item_credential *item)
+{
+    return item->is_open && (item->is.expires_ns == 0 || item->is.expires_ns > clock_wall_ns());
 }

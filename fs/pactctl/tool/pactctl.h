@@ -149,6 +149,8 @@ char *path_of(const struct state *state, const struct node *node);
 void print_escaped(const char *text, void (*escape)(const char *text, char *to, size_t cap));
 /* Prints an escaped path as a line. If `to` is not NULL, " -> " and that path follow. */
 void print_path(const char *path, const char *to);
+/* Returns the path as one word of a shell. The caller frees it. */
+char *quote_for_shell(const char *path);
 /* Returns the znode, or prints a message and returns NULL. */
 const struct node *find_or_fail(const struct state *state, const char *path);
 
@@ -219,6 +221,8 @@ int command_rm(struct tool *tool, int count, char **words);
 int command_txn(struct tool *tool, int count, char **words);
 int command_export(struct tool *tool, int count, char **words);
 int command_import(struct tool *tool, int count, char **words);
+int command_apply(struct tool *tool, int count, char **words);
+int command_revert(struct tool *tool, int count, char **words);
 int command_backup(struct tool *tool, int count, char **words);
 int command_watch(struct tool *tool, int count, char **words);
 int command_sync(struct tool *tool, int count, char **words);

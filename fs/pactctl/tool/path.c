@@ -74,3 +74,15 @@ const struct node *find_or_fail(const struct state *state, const char *path)
         fail("%s: %s", path, error_text(code));
     return node;
 }
+
+char *quote_for_shell(const char *path)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
+    if (path[strspn(path, plain)] == '\0')
+        return mem_text(path);
+    char *quoted = mem_alloc(4 * strlen(path) + sizeof "''"), *to = stpcpy(quoted, "'");
+    for (; *path != '\0'; path++)
+        to = *path == '\'' ? stpcpy(to, "'\\''") : mempcpy(to, path, 1);
+    memcpy(to, "'", sizeof "'");
+    return quoted;
+}

@@ -312,17 +312,26 @@ int keys_parse(const char *content, struct link_keys *keys)
     return ERR_BAD_FORMAT;
 }
 
-int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len)
+int keys_read_content(const char *path, struct link_keys *keys, char content[KEY_FILE_BYTES], char *text,
+                      size_t text_len)
 {
-    char content[KEY_FILE_BYTES];
     if (sodium_init() < 0)
         return fail_key(ERR_IO, path, "no source of random numbers is available", text, text_len);
     int err = read_file(path, content, text, text_len);
     if (err == ERR_OK && keys_parse(content, keys) != ERR_OK)
         err = fail_key(ERR_BAD_FORMAT, path, "not a key file of pactfs, or damaged", text, text_len);
-    sodium_memzero(content, sizeof content);
-    if (err != ERR_OK)
+    if (err != ERR_OK) {
         *keys = (struct link_keys){0};
+        sodium_memzero(content, KEY_FILE_BYTES);
+    }
+    return err;
+}
+
+int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len)
+{
+    char content[KEY_FILE_BYTES];
+    const int err = keys_read_content(path, keys, content, text, text_len);
+    sodium_memzero(content, sizeof content);
     return err;
 }
 

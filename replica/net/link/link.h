@@ -48,6 +48,9 @@ int keys_generate(const char *directory, char *text, size_t text_len);
 int keys_generate_after(const char *before, const char *directory, char *text, size_t text_len);
 /* Parses the content of any key file. Returns ERR_OK, ERR_BAD_FORMAT, or ERR_IO if libsodium does not start. */
 int keys_parse(const char *content, struct link_keys *keys);
+/* Works like keys_read, and also gives the file's text with plain line ends. */
+int keys_read_content(const char *path, struct link_keys *keys, char content[KEY_FILE_BYTES], char *text,
+                      size_t text_len);
 /* Reads any key file. Returns ERR_ACCESS if the file is unreadable or if other users have access to it; the group may
  * read a file that root owns. Other errors are ERR_BAD_FORMAT and ERR_NO_NODE. `text` gets the path and the reason. */
 int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len);
@@ -93,8 +96,8 @@ struct link_events {
     void (*message)(void *arg, const void *message, size_t len); /* in order, each once; borrowed */
     /* A replica's end: whether the key of this name is valid, and the public half of a principal's. NULL: only that of
      * KEY_OF_MOUNT is. It is asked for each of the replica's own keys, whose public half is in public_key at the call.
-     */
-    bool (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
+     * Returns ERR_OK, ERR_BAD_KEY, or ERR_UNKNOWN_KEY if the replica may have missed the key. */
+    int (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
 };
 
 struct link;

@@ -22,9 +22,11 @@ static int answer_by(const struct link *link, const struct link_keys *own, uint6
 {
     uint8_t public_key[LINK_KEY_BYTES];
     memcpy(public_key, own->public_key, sizeof public_key);
-    if (own->present &&
-        !(link->events.key != NULL ? link->events.key(link->events.arg, name, public_key) : name == KEY_OF_MOUNT))
-        return ERR_BAD_KEY;
+    int verdict = !own->present || name == KEY_OF_MOUNT ? ERR_OK : ERR_BAD_KEY;
+    if (own->present && link->events.key != NULL)
+        verdict = link->events.key(link->events.arg, name, public_key);
+    if (verdict != ERR_OK)
+        return verdict;
     struct link_keys keys = *own;
     int err = ERR_BAD_KEY;
     if (!own->present || name == KEY_OF_MOUNT || keys_for_client(own, name, public_key, &keys))
@@ -61,7 +63,7 @@ static void receive_hello(struct link *link, const uint8_t *at, size_t len)
     struct handshake handshake;
     struct seal_keys seal_keys;
     const int err = answer_hello(link, at, len, &handshake, &seal_keys);
-    if (err == ERR_BAD_KEY || err == ERR_BAD_FORMAT)
+    if (err == ERR_BAD_KEY || err == ERR_UNKNOWN_KEY || err == ERR_BAD_FORMAT)
         reject(link, at, len, err);
     if (err != ERR_OK)
         return;
@@ -118,7 +120,7 @@ static void receive_reject(struct link *link, const uint8_t *at, const struct fr
     if (!link->shaking)
         return;
     const int code = reject_read(&link->handshake, at, frame);
-    if (code != ERR_BAD_KEY && code != ERR_BAD_FORMAT && code != ERR_TOO_MANY)
+    if (code != ERR_BAD_KEY && code != ERR_UNKNOWN_KEY && code != ERR_BAD_FORMAT && code != ERR_TOO_MANY)
         return;
     if (code == ERR_BAD_KEY && link_try_older(link))
         return;

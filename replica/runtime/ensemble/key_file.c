@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "proto/base/memory.h"
+#include "replica/runtime/mounts/principals.h"
 
 /* The file is polled, because change notifications can be missed, also behind a symbolic link. */
 enum { KEY_LOOK_MS = 1000 };
@@ -41,6 +42,7 @@ static void take_keys(struct replica *replica, const struct link_keys *keys)
     port_set_keys(replica->mounts.port, keys, clock_ms());
     if (replica->ensemble.mesh)
         mesh_set_keys(replica->ensemble.mesh, keys, clock_ms());
+    principals_follow_keys(replica);
     replica_wake(replica, 0);
 }
 

@@ -101,19 +101,20 @@ enum { ID_TEXT_BYTES = 17 };
 static bool describe_credential(const struct state *state, const struct op_credential *op, struct audit_change *change,
                                 char id[ID_TEXT_BYTES], char detail[DETAIL_BYTES])
 {
-    static const enum audit_event events[CREDENTIAL_LAST + 1] = {[CREDENTIAL_INVITE] = AUDIT_INVITED,
-                                                                 [CREDENTIAL_WITHDRAW] = AUDIT_WITHDRAWN,
-                                                                 [CREDENTIAL_ADD_HOST] = AUDIT_JOINED,
-                                                                 [CREDENTIAL_REVOKE] = AUDIT_HOST_REVOKED,
-                                                                 [CREDENTIAL_RETIRE_SHARED] = AUDIT_REKEYED};
-    const struct credential *added = op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_ADD_HOST
-                                         ? state_credential_of_key(state, principal_key_name(op->key.at))
-                                         : NULL;
+    static const enum audit_event events[CREDENTIAL_LAST + 1] = {
+        [CREDENTIAL_INVITE] = AUDIT_INVITED,        [CREDENTIAL_WITHDRAW] = AUDIT_WITHDRAWN,
+        [CREDENTIAL_ADD_HOST] = AUDIT_JOINED,       [CREDENTIAL_REVOKE] = AUDIT_HOST_REVOKED,
+        [CREDENTIAL_RETIRE_SHARED] = AUDIT_REKEYED, [CREDENTIAL_RENEW] = AUDIT_REKEYED,
+        [CREDENTIAL_PRUNE] = AUDIT_HOST_REVOKED,    [CREDENTIAL_RETIRE_OLD] = AUDIT_REKEYED};
+    const struct credential *added =
+        op->action == CREDENTIAL_RENEW || op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_ADD_HOST
+            ? state_credential_of_key(state, principal_key_name(op->key.at))
+            : NULL;
     change->event = events[op->action];
     change->subject = added ? bytes_of_text(added->name) : op->name;
     if (added)
         describe_owner(state, added, detail);
-    if (op->action == CREDENTIAL_RETIRE_SHARED)
+    if (op->action == CREDENTIAL_RETIRE_SHARED || op->action == CREDENTIAL_RETIRE_OLD)
         snprintf(detail, DETAIL_BYTES, "shared key retired");
     if (op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_WITHDRAW) {
         snprintf(id, ID_TEXT_BYTES, "%" PRIx64, added ? added->id : op->id);

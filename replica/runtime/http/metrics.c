@@ -8,6 +8,7 @@
 #include "replica/runtime/http/usage.h"
 #include "replica/runtime/leader/tree_room.h"
 #include "replica/runtime/zookeeper/zk.h"
+#include "replica/state/access/credentials.h"
 #include "replica/zk/words.h"
 
 const char *metrics_cluster_text(const struct replica *replica, char to[CLUSTER_TEXT_BYTES])
@@ -99,6 +100,7 @@ void metrics_print(const struct replica *replica, FILE *to)
     figures_gauge(to, "epoch", "The number of the leader's term.", status->epoch);
     figures_gauge(to, "state_version", "The state version in use.", status->state_version);
     figures_gauge(to, "mounts", "Mounts and other clients that this replica serves.", (double)status->mounts);
+    figures_gauge(to, "hosts", "Hosts that have a key of their own.", (double)state_hosts(replica->state));
     figures_gauge(to, "log_bytes", "The size of the log on disk.", (double)status->log_bytes);
     figures_counter(to, "elections_total", "How often this replica has started to lead or to follow.",
                     replica->elections);

@@ -37,11 +37,13 @@ void hosts_announced(struct replica *replica, const struct entry *entry)
     struct session_info sender;
     if (entry->request.credential.name.len == 0 || !state_session(replica->state, entry->session, &sender))
         return;
+    const struct credential *host = state_credential(replica->state, sender.host_id);
+    const uint64_t copied_from = host ? host->origin.copied_from : 0;
     attachment_wake_all(replica);
     DL_FOREACH_SAFE(replica->mounts.attachments, attachment, next)
     {
-        if (attachment->state != ATTACHED || !attachment->session || attachment->host_id ||
-            attachment->principal != sender.principal ||
+        if (attachment->state != ATTACHED || !attachment->session ||
+            (attachment->host_id && attachment->host_id != copied_from) || attachment->principal != sender.principal ||
             !bytes_equal(attachment->asked.host, entry->request.credential.name))
             continue;
         attachment_send(replica, attachment, &refusal);

@@ -167,7 +167,7 @@ static void on_turned_away(void *arg, int code)
     report(REPORT_WARN, "a client was turned away: %s", error_text(code));
 }
 
-static bool on_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
+static int on_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
     return principals_find_key(arg, name, public_key);
 }

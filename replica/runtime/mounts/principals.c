@@ -14,14 +14,32 @@
 
 /* --- keys --- */
 
-bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
+/* The replicas' public key is no secret, so an old secret would open a link to a new replica.key without this check. */
+static bool has_ended_with_replica_key(const struct replica *replica, uint64_t name)
+{
+    const struct credential *credential = state_credential_of_key(replica->state, name);
+    if (!credential)
+        return false;
+    const uint64_t under =
+        principal_key_name(credential->key) == name ? credential->origin.under : credential->old_under;
+    return under != 0 && !keys_have(&replica->keys, under);
+}
+
+int principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
     uint64_t principal;
-    /* When the newest mount.key ends, the older one does too, even if the leader lacked it. */
-    if (name == KEY_OF_MOUNT)
-        return state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key)) &&
-               state_mount_key_is_valid(replica->state, principal_key_name(public_key));
-    return name == KEY_OF_REPLICA || state_principal_key(replica->state, name, &principal, public_key);
+    if (name == KEY_OF_REPLICA)
+        return ERR_OK;
+    if (name == KEY_OF_MOUNT) {
+        /* When the newest mount.key ends, the older one does too, even if the leader lacked it. */
+        const bool is_valid = state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key)) &&
+                              state_mount_key_is_valid(replica->state, principal_key_name(public_key));
+        return is_valid ? ERR_OK : ERR_BAD_KEY;
+    }
+    if (state_principal_key(replica->state, name, &principal, public_key))
+        return has_ended_with_replica_key(replica, name) ? ERR_BAD_KEY : ERR_OK;
+    const bool is_current = replica->serving && !replica->ensemble.slow.lags && !pipeline_lags(replica);
+    return is_current ? ERR_BAD_KEY : ERR_UNKNOWN_KEY;
 }
 
 /*
@@ -32,7 +50,8 @@ static bool owner_of_key(const struct replica *replica, uint64_t name, uint64_t 
 {
     uint8_t public_key[LINK_KEY_BYTES];
     if (name != KEY_OF_MOUNT && name != KEY_OF_REPLICA)
-        return state_principal_key(replica->state, name, principal, public_key);
+        return state_principal_key(replica->state, name, principal, public_key) &&
+               !has_ended_with_replica_key(replica, name);
     *principal = name == KEY_OF_MOUNT ? PRINCIPAL_MOUNT : PRINCIPAL_REPLICA;
     return name == KEY_OF_REPLICA ||
            state_mount_key_is_valid(replica->state, principal_key_name(replica->keys.public_key));
@@ -62,6 +81,18 @@ static void record_end_of_mount_key(struct replica *replica)
         request.rekey.ended_under[1] = principal_key_name(older.public_key);
     sodium_memzero(&older, sizeof older);
     if (pipeline_propose_own(replica, &request) != ERR_OK)
+        replica->mounts.principals_changed = true; /* The disk is full: retry when there is space. */
+}
+
+static void bind_credentials(struct replica *replica)
+{
+    if (!replica->keys.present || replica->keys.has_older || state_version(replica->state) < STATE_VERSION_ORIGINS)
+        return;
+    const struct op_credential op = {.action = CREDENTIAL_BIND, .under = principal_key_name(replica->keys.public_key)};
+    const struct credential *each = state_next_credential(replica->state, 0);
+    while (each && (each->kind == CREDENTIAL_HOST ? each->origin.under != 0 : each->origin.under == op.under))
+        each = state_next_credential(replica->state, each->id);
+    if (each && pipeline_propose_own(replica, &(struct request){.kind = OP_CREDENTIAL, .credential = op}) != ERR_OK)
         replica->mounts.principals_changed = true; /* The disk is full: retry when there is space. */
 }
 
@@ -131,6 +162,12 @@ static void look_at_links(struct replica *replica, struct bytes name)
     }
 }
 
+void principals_follow_keys(struct replica *replica)
+{
+    replica->mounts.principals_changed = true;
+    look_at_links(replica, (struct bytes){0});
+}
+
 /* --- sessions --- */
 
 static bool may_nothing(const struct state *state, const struct session_info *session)
@@ -158,6 +195,7 @@ void principals_settle(struct replica *replica)
         return;
     replica->mounts.principals_changed = false;
     record_end_of_mount_key(replica);
+    bind_credentials(replica);
     for (struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
         struct session_info info;
         if (!session->closing && state_session(replica->state, session->id, &info) &&
@@ -190,17 +228,17 @@ static bool has_ended_a_key(const struct state *state, const struct entry *entry
     struct session_info sender;
     if (action == CREDENTIAL_ADD_HOST) /* A one-time invitation is used up. */
         return state_session(state, entry->session, &sender) && may_nothing(state, &sender);
-    return action == CREDENTIAL_WITHDRAW || action == CREDENTIAL_REVOKE || action == CREDENTIAL_RETIRE_SHARED;
+    return action != CREDENTIAL_INVITE && action != CREDENTIAL_ANNOUNCE && action != CREDENTIAL_RENEW;
 }
 
 static void credential_applied(struct replica *replica, const struct entry *entry)
 {
     if (entry->request.credential.action == CREDENTIAL_ANNOUNCE)
         hosts_announced(replica, entry);
-    if (!has_ended_a_key(replica->state, entry))
-        return;
-    replica->mounts.principals_changed = true;
-    look_at_links(replica, (struct bytes){0});
+    if (entry->request.credential.key.len > 0 && entry->request.credential.under == 0)
+        replica->mounts.principals_changed = true; /* The pactctl of release 1.0.0 has made the key. */
+    if (has_ended_a_key(replica->state, entry))
+        principals_follow_keys(replica);
 }
 
 void principals_applied(struct replica *replica, const struct entry *entry, const struct result *result)

@@ -5,8 +5,8 @@
 
 #include "replica/runtime/core/runtime.h"
 
-/* Implements port_events.key: returns whether a client may connect with the key of that name. */
-bool principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
+/* Implements port_events.key: judges the key of that name. */
+int principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
 /* Records the key and the principal of a link that has come up. */
 void principals_welcome(const struct replica *replica, struct attachment *attachment);
 /* Returns whether an attachment may be sent the whole tree or, as a view (views.h), at least a part of it. */
@@ -17,5 +17,7 @@ bool principals_admit(struct replica *replica, struct attachment *attachment, bo
 void principals_applied(struct replica *replica, const struct entry *entry, const struct result *result);
 /* Runs once a turn. The leader closes the sessions of principals that have no rights left. */
 void principals_settle(struct replica *replica);
+/* Call it after replica.key has changed. */
+void principals_follow_keys(struct replica *replica);
 
 #endif

@@ -34,6 +34,11 @@ static uint64_t own_principal(const struct apply *apply)
     return principal == PRINCIPAL_REPLICA ? PRINCIPAL_MOUNT : principal;
 }
 
+static bool keeps_origins(const struct state *state)
+{
+    return state->version >= STATE_VERSION_ORIGINS;
+}
+
 static void set_text(char *to, struct bytes text)
 {
     if (text.len > 0)
@@ -104,6 +109,7 @@ static int invite(struct apply *apply, const struct op_credential *op)
             return ERR_INVALID;
         invitation.expires_ns = credential_free_expiry(&state->credentials, (int64_t)expires_ns);
     }
+    invitation.origin.under = keeps_origins(state) ? op->under : 0;
     invitation.inviter = sender(apply)->host_id;
     if (invitation.inviter != 0)
         set_text(invitation.name, bytes_of_text(sender(apply)->host));
@@ -173,6 +179,13 @@ static int add_host(struct apply *apply, const struct op_credential *op)
         find_or_begin_host(apply, invitation != NULL ? invitation->principal : own_principal(apply), op, &host);
     if (code != ERR_OK)
         return code;
+    if (host.id == state->zxid && keeps_origins(state))
+        host.origin = (struct credential_origin){.under = op->under,
+                                                 .host_name = op->host_name,
+                                                 .machine = op->machine,
+                                                 .invitation = invitation != NULL ? id : 0,
+                                                 .copied_from = op->copied_from,
+                                                 .has_only_own_key = op->has_only_own_key};
     if (invitation != NULL && invitation->has_seal) {
         host.has_seal = true;
         memcpy(host.seal, invitation->seal, sizeof host.seal);
@@ -190,6 +203,7 @@ static int add_host(struct apply *apply, const struct op_credential *op)
 static void set_replica(struct state *state, const struct credential *host, uint32_t replica)
 {
     struct credential changed = *host;
+    changed.origin.was_member |= keeps_origins(state) && (replica != 0 || host->replica != 0);
     changed.replica = replica;
     credential_put(&state->credentials, &changed);
 }
@@ -201,6 +215,12 @@ static int announce_host(struct apply *apply, const struct op_credential *op)
     const struct credential *host = state_credential(state, sender(apply)->host_id), *other = NULL;
     if (host == NULL)
         return ERR_NO_NODE;
+    if (keeps_origins(state) && host->origin.host_name == 0) {
+        struct credential changed = *host;
+        changed.origin.host_name = op->host_name;
+        changed.origin.machine = op->machine;
+        credential_put(&state->credentials, &changed);
+    }
     if (!has_full_access(apply))
         return ERR_OK;
     while (op->replica != 0 && (other = state_next_credential(state, other == NULL ? 0 : other->id)) != NULL)
@@ -223,10 +243,61 @@ static int revoke_host(struct apply *apply, const struct op_credential *op)
         return ERR_NOT_PERMITTED;
     if (host == NULL)
         return ERR_NO_NODE;
+    if (op->action == CREDENTIAL_PRUNE && !credential_is_unseen(host, apply->now_ns, op->lifetime_ms))
+        return ERR_BUSY;
     apply->result->id = host->id;
     credential_drop(&apply->state->credentials, host->id);
     if (!is_own)
         drop_all(apply->state, was_invited_by, apply->result->id);
+    return ERR_OK;
+}
+
+void credential_note_shared_key(struct apply *apply)
+{
+    const struct credential *known = state_credential(apply->state, sender(apply)->host_id);
+    if (known == NULL)
+        return;
+    struct credential host = *known;
+    host.origin.has_only_own_key = false;
+    credential_put(&apply->state->credentials, &host);
+}
+
+/* --- a change of replica.key --- */
+
+static int renew_host(struct apply *apply, const struct op_credential *op)
+{
+    struct state *state = apply->state;
+    const struct credential *known = state_credential(state, sender(apply)->host_id);
+    uint8_t taken[PRINCIPAL_KEY_BYTES];
+    uint64_t owner;
+    if (known == NULL)
+        return ERR_NO_NODE;
+    if (memcmp(known->key, op->key.at, PRINCIPAL_KEY_BYTES) == 0)
+        return ERR_OK;
+    if (known->origin.under == op->under || state_principal_key(state, principal_key_name(op->key.at), &owner, taken))
+        return ERR_EXISTS;
+    struct credential host = *known;
+    memcpy(host.old_key, known->key, PRINCIPAL_KEY_BYTES);
+    memcpy(host.key, op->key.at, PRINCIPAL_KEY_BYTES);
+    host.old_under = known->origin.under != 0 ? known->origin.under : op->id;
+    host.origin.under = op->under;
+    credential_drop(&state->credentials, host.id);
+    credential_put(&state->credentials, &host);
+    return ERR_OK;
+}
+
+static int bind_all(struct apply *apply, const struct op_credential *op)
+{
+    struct credential each = {0};
+    for (const struct credential *next; (next = state_next_credential(apply->state, each.id)) != NULL;) {
+        each = *next;
+        if (each.origin.under == 0) {
+            each.origin.under = op->under;
+            credential_put(&apply->state->credentials, &each);
+        } else if (each.kind == CREDENTIAL_INVITATION && each.origin.under != op->under) {
+            credential_drop(&apply->state->credentials, each.id);
+        }
+    }
     return ERR_OK;
 }
 
@@ -296,8 +367,13 @@ static int retire_shared(struct apply *apply, const struct op_credential *op)
         return ERR_NOT_PERMITTED;
     if (!state_principal_named(apply->state, op->name, &info))
         return ERR_NO_NODE;
-    info.key_count = 0;
-    memset(info.keys, 0, sizeof info.keys);
+    const uint32_t kept = op->action == CREDENTIAL_RETIRE_OLD;
+    if (info.key_count < kept)
+        return ERR_NO_NODE;
+    if (kept > 0)
+        memmove(info.keys[0], info.keys[info.key_count - 1], PRINCIPAL_KEY_BYTES);
+    info.key_count = kept;
+    memset(info.keys + kept, 0, sizeof info.keys - kept * sizeof *info.keys);
     memset(info.ended_under, 0, sizeof info.ended_under);
     info.ended = info.id == PRINCIPAL_MOUNT;
     return principal_put(apply->state, &info) ? ERR_OK : ERR_TOO_MANY;
@@ -306,11 +382,13 @@ static int retire_shared(struct apply *apply, const struct op_credential *op)
 int apply_credential(struct apply *apply, const struct op_credential *op)
 {
     static int (*const actions[])(struct apply * apply, const struct op_credential *op) = {
-        [CREDENTIAL_INVITE] = invite,      [CREDENTIAL_WITHDRAW] = withdraw_token,
-        [CREDENTIAL_ADD_HOST] = add_host,  [CREDENTIAL_ANNOUNCE] = announce_host,
-        [CREDENTIAL_REVOKE] = revoke_host, [CREDENTIAL_RETIRE_SHARED] = retire_shared,
-        [CREDENTIAL_SEEN] = note_sighting};
-    if ((apply->entry->session == 0) != (op->action == CREDENTIAL_SEEN))
+        [CREDENTIAL_INVITE] = invite,           [CREDENTIAL_WITHDRAW] = withdraw_token,
+        [CREDENTIAL_ADD_HOST] = add_host,       [CREDENTIAL_ANNOUNCE] = announce_host,
+        [CREDENTIAL_REVOKE] = revoke_host,      [CREDENTIAL_RETIRE_SHARED] = retire_shared,
+        [CREDENTIAL_SEEN] = note_sighting,      [CREDENTIAL_RENEW] = renew_host,
+        [CREDENTIAL_BIND] = bind_all,           [CREDENTIAL_PRUNE] = revoke_host,
+        [CREDENTIAL_RETIRE_OLD] = retire_shared};
+    if ((apply->entry->session == 0) != (op->action == CREDENTIAL_SEEN || op->action == CREDENTIAL_BIND))
         return ERR_NOT_PERMITTED;
     if (apply->entry->session != 0 && state_host_is_revoked(apply->state, sender(apply)))
         return ERR_ACCESS;

@@ -22,6 +22,11 @@ const struct credential *state_next_credential(const struct state *state, uint64
     return credential_next(&state->credentials, id);
 }
 
+uint64_t state_hosts(const struct state *state)
+{
+    return state->credentials.by_name.count;
+}
+
 bool state_invitation_is_open(const struct state *state, uint64_t id)
 {
     const struct credential *invitation = state_credential(state, id);

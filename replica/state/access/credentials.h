@@ -11,6 +11,7 @@ const struct credential *state_credential_of_key(const struct state *state, uint
 const struct credential *state_host_named(const struct state *state, struct bytes name);
 /* Returns the credential with the lowest id above `id`. Start with 0. */
 const struct credential *state_next_credential(const struct state *state, uint64_t id);
+uint64_t state_hosts(const struct state *state); /* how many have a key of their own */
 
 /* Returns whether the id is that of an invitation that can admit a host now. */
 bool state_invitation_is_open(const struct state *state, uint64_t id);

@@ -102,7 +102,8 @@ bool state_principal_key(const struct state *state, uint64_t key_name, uint64_t 
     const struct credential *credential = state_credential_of_key(state, key_name);
     if (credential != NULL) {
         *principal = credential->kind == CREDENTIAL_HOST ? credential->principal : credential->id;
-        memcpy(key, credential->key, PRINCIPAL_KEY_BYTES);
+        memcpy(key, principal_key_name(credential->key) == key_name ? credential->key : credential->old_key,
+               PRINCIPAL_KEY_BYTES);
         return true;
     }
     for (size_t i = 0; i < state->principal_count; i++) {

@@ -48,6 +48,15 @@ static int find_removable(struct apply *apply, const struct op_delete *op, struc
     return code == ERR_OK && op->at.path.len == 0 ? apply_may_take_others(apply, *name, NULL) : code;
 }
 
+static bool has_grant_or_lock(const struct state *state, const struct node *node)
+{
+    for (size_t i = 0; node_is_directory(node) && i < state->principal_count; i++)
+        for (uint32_t k = 0; k < state->principals[i].grant_count; k++)
+            if (state->principals[i].grants[k].id == node->id)
+                return true;
+    return state_lock_zxid(state, node->id) != 0;
+}
+
 int apply_delete(struct apply *apply, const struct op_delete *op)
 {
     struct node *node;
@@ -56,6 +65,8 @@ int apply_delete(struct apply *apply, const struct op_delete *op)
         code = may_delete(node, op);
     if (code != ERR_OK)
         return code;
+    if (op->type == DELETE_UNUSED && has_grant_or_lock(apply->state, node_target(node)))
+        return ERR_BUSY;
     apply_result_id(apply, node);
     if (op->at.path.len == 0)
         apply_remove(apply, node);

@@ -61,6 +61,15 @@ static int begin_grant(const struct apply *apply, const struct op_grant *op, str
     return add_key(apply->state, info, op->key);
 }
 
+static int store_with_key(struct apply *apply, const struct principal_info *info, struct bytes new_key)
+{
+    if (!principal_put(apply->state, info))
+        return ERR_TOO_MANY;
+    if (new_key.len > 0)
+        credential_note_shared_key(apply);
+    return ERR_OK;
+}
+
 int apply_grant(struct apply *apply, const struct op_grant *op)
 {
     struct principal_info info;
@@ -84,7 +93,7 @@ int apply_grant(struct apply *apply, const struct op_grant *op)
         info.gid = op->gid;
     }
     apply_result_id(apply, node);
-    return principal_put(apply->state, &info) ? ERR_OK : ERR_TOO_MANY;
+    return store_with_key(apply, &info, op->key);
 }
 
 /* Revokes a principal. "mount" keeps an empty record, because without a record it would have full access. */
@@ -154,5 +163,5 @@ int apply_rekey(struct apply *apply, const struct op_rekey *op)
         info.ended = info.id == PRINCIPAL_MOUNT;
         credential_end_all(apply->state, info.id);
     }
-    return principal_put(apply->state, &info) ? ERR_OK : ERR_TOO_MANY;
+    return store_with_key(apply, &info, op->key);
 }

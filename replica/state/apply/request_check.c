@@ -100,7 +100,7 @@ static int restore_check(const struct op_restore *op, uint64_t max_data)
 
 static int delete_check(const struct op_delete *op)
 {
-    return op->type > DELETE_UNBORN ? ERR_INVALID : version_check(op->at, op->version);
+    return op->type > DELETE_UNUSED ? ERR_INVALID : version_check(op->at, op->version);
 }
 
 static int write_check(const struct op_write *op, uint64_t max_data)
@@ -307,9 +307,15 @@ static int credential_check(const struct op_credential *op)
         return host_name_check(op->name) == ERR_OK ? principal_key_check(op->key) : ERR_INVALID;
     case CREDENTIAL_ANNOUNCE:
         return op->replica <= LIMIT_REPLICA_ID ? host_check(op->name) : ERR_INVALID;
+    case CREDENTIAL_RENEW:
+        return op->under != 0 && op->id != 0 ? principal_key_check(op->key) : ERR_INVALID;
+    case CREDENTIAL_BIND:
+        return op->under != 0 ? ERR_OK : ERR_INVALID;
     case CREDENTIAL_REVOKE:
+    case CREDENTIAL_PRUNE:
         return host_name_check(op->name);
     case CREDENTIAL_RETIRE_SHARED:
+    case CREDENTIAL_RETIRE_OLD:
         return principal_name_check(op->name);
     case CREDENTIAL_SEEN:
         return credential_sighting_check(op->address, op->release);

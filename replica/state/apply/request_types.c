@@ -52,6 +52,8 @@ static uint32_t of_create(const struct request *request)
 
 static uint32_t of_delete(const struct request *request)
 {
+    if (request->delete.type == DELETE_UNUSED)
+        return STATE_VERSION_DELETE_UNUSED;
     if (request->delete.type == DELETE_UNBORN)
         return STATE_VERSION_DELETE_UNBORN;
     return request->delete.type == DELETE_OWNED ? STATE_VERSION_NAME_RIGHTS : 0;
@@ -106,6 +108,12 @@ static uint32_t of_session(const struct request *request)
     if (op->principal != PRINCIPAL_MOUNT)
         return op->ids.len > 0 ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_PRINCIPALS;
     return op->ids.len > 0 ? STATE_VERSION_CLIENTS : 0;
+}
+
+/* Before that version, the fields of an origin are ignored, as they are by replicas that do not know them. */
+static uint32_t of_credential(const struct request *request)
+{
+    return request->credential.action >= CREDENTIAL_RENEW ? STATE_VERSION_ORIGINS : 0;
 }
 
 static uint32_t of_take(const struct request *request)
@@ -333,7 +341,7 @@ static const struct request_type types[] = {
     [OP_SET_LIMITS] = {STATE_VERSION_LIMITS, REPLICA | ADMIN, ALONE, on_set_limits, of_limits, permits_limits},
     [OP_DRAFT] = {STATE_VERSION_DRAFTS, ADMIN | TEAM | CLIENT, ALONE, on_draft, NULL, NULL},
     [OP_RESULT] = {STATE_VERSION_RESULTS, ADMIN | TEAM | CLIENT, ALONE, on_result, NULL, NULL},
-    [OP_CREDENTIAL] = {STATE_VERSION_CREDENTIALS, NATIVE, ALONE, on_credential, NULL, NULL},
+    [OP_CREDENTIAL] = {STATE_VERSION_CREDENTIALS, NATIVE, ALONE, on_credential, of_credential, NULL},
 };
 
 /* An unknown kind gets an empty row, which no sender may use. */

@@ -2,6 +2,11 @@
 
 #include <string.h>
 
+bool credential_is_unseen(const struct credential *host, int64_t now_ns, uint64_t span_ms)
+{
+    return now_ns >= host->seen_ns && ((uint64_t)now_ns - (uint64_t)host->seen_ns) / 1000000 >= span_ms;
+}
+
 int host_name_check(struct bytes name)
 {
     static const char allowed[] = PRINCIPAL_NAME_CHARACTERS;

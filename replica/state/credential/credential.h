@@ -19,6 +19,18 @@
 
 enum credential_kind { CREDENTIAL_HOST = 1, CREDENTIAL_INVITATION = 2 };
 
+/* Where a credential has come from (state version 15). A field is 0 if nothing is known. */
+struct credential_origin {
+    /* The name of the replicas' public key when the key was made. The key ends with that replica.key. */
+    uint64_t under;
+    /* Only for a host: */
+    uint64_t host_name, machine; /* hashes of the host name and of /etc/machine-id, as the host reports them */
+    uint64_t invitation;         /* the id of the invitation that has admitted the host */
+    uint64_t copied_from;        /* the id of the host whose key this host had before */
+    bool has_only_own_key;       /* The host has neither used nor made a shared key. */
+    bool was_member;
+};
+
 /* Times are dates, in nanoseconds since 1970. */
 struct credential {
     uint64_t id; /* the zxid of the entry that made it */
@@ -26,6 +38,7 @@ struct credential {
     uint64_t principal;
     uint8_t key[PRINCIPAL_KEY_BYTES]; /* public */
     int64_t created_ns;
+    struct credential_origin origin;
     /* An invitation for a member carries replica.key, encrypted with `seal`. A host that the invitation admits gets a
      * copy of the seal, and only that host is told the copy. */
     bool has_seal;
@@ -42,7 +55,13 @@ struct credential {
     uint32_t replica; /* the member that runs on the host, or 0 */
     int64_t seen_ns;  /* when a session of the host last began or ended */
     char address[LIMIT_ADDRESS_BYTES + 1], release[LIMIT_RELEASE_BYTES + 1]; /* as last seen, or empty */
+    /* The key before the last CREDENTIAL_RENEW, and its `under`, which is 0 if there is no such key. */
+    uint8_t old_key[PRINCIPAL_KEY_BYTES];
+    uint64_t old_under;
 };
+
+/* Returns whether no session of the host has begun or ended within `span_ms` before the date `now_ns`. */
+bool credential_is_unseen(const struct credential *host, int64_t now_ns, uint64_t span_ms);
 
 /* Returns ERR_OK, or ERR_INVALID unless the name has 1 to LIMIT_PRINCIPAL_BYTES of PRINCIPAL_NAME_CHARACTERS. */
 int host_name_check(struct bytes name);

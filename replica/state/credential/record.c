@@ -12,6 +12,44 @@ static void put_short_text(struct writer *out, const char *text)
     put_bytes(out, text, len);
 }
 
+/* A record without an origin has the form of state version 14. */
+static bool has_origin(const struct credential *credential)
+{
+    const struct credential_origin *origin = &credential->origin;
+    return (origin->under | origin->host_name | origin->machine | origin->invitation | origin->copied_from) != 0 ||
+           origin->has_only_own_key || origin->was_member;
+}
+
+static void put_origin(struct writer *out, const struct credential *credential)
+{
+    const struct credential_origin *origin = &credential->origin;
+    put_u64(out, origin->under);
+    put_u64(out, origin->host_name);
+    put_u64(out, origin->machine);
+    put_u64(out, origin->invitation);
+    put_u64(out, origin->copied_from);
+    put_u8(out, origin->has_only_own_key);
+    put_u8(out, origin->was_member);
+    put_u64(out, credential->old_under);
+    put_bytes(out, credential->old_key, credential->old_under != 0 ? sizeof credential->old_key : 0);
+}
+
+static void get_origin(struct reader *in, struct credential *credential)
+{
+    struct credential_origin *origin = &credential->origin;
+    origin->under = get_u64(in);
+    origin->host_name = get_u64(in);
+    origin->machine = get_u64(in);
+    origin->invitation = get_u64(in);
+    origin->copied_from = get_u64(in);
+    origin->has_only_own_key = get_bool(in);
+    origin->was_member = get_bool(in);
+    credential->old_under = get_u64(in);
+    if (credential->old_under != 0)
+        get_copy(in, credential->old_key, sizeof credential->old_key);
+    in->bad |= !has_origin(credential);
+}
+
 size_t record_credential(const struct credential *credential, uint8_t to[CREDENTIAL_RECORD_BYTES])
 {
     struct writer out = {to};
@@ -33,6 +71,8 @@ size_t record_credential(const struct credential *credential, uint8_t to[CREDENT
         put_short_text(&out, credential->address);
         put_short_text(&out, credential->release);
     }
+    if (has_origin(credential))
+        put_origin(&out, credential);
     return (size_t)(out.at - to);
 }
 
@@ -81,6 +121,8 @@ bool record_parse_credential(struct bytes from, struct credential *credential)
     } else {
         get_host_fields(&in, credential);
     }
+    if (!in.bad && in.left > 0)
+        get_origin(&in, credential);
     const bool has_name = credential->kind == CREDENTIAL_HOST || name.len > 0;
     return !in.bad && in.left == 0 && (!has_name || host_name_check(name) == ERR_OK) && credential->expires_ns >= 0 &&
            (credential->kind == CREDENTIAL_HOST || credential->kind == CREDENTIAL_INVITATION);

@@ -10,7 +10,7 @@
 
 struct stored {
     struct credential credential;
-    struct branch by_id, by_key, by_name, by_expiry;
+    struct branch by_id, by_key, by_old_key, by_name, by_expiry;
 };
 
 struct count {
@@ -40,7 +40,8 @@ const struct credential *credential_find(const struct credential_table *table, u
 
 const struct credential *credential_find_key(const struct credential_table *table, uint64_t key_name)
 {
-    return CREDENTIAL_OF(treap_find(&table->by_key, key_name), by_key);
+    const struct credential *found = CREDENTIAL_OF(treap_find(&table->by_key, key_name), by_key);
+    return found != NULL ? found : CREDENTIAL_OF(treap_find(&table->by_old_key, key_name), by_old_key);
 }
 
 const struct credential *credential_find_host(const struct credential_table *table, struct bytes name)
@@ -89,6 +90,8 @@ uint64_t credential_count(const struct credential_table *table, uint64_t princip
 static bool is_new_everywhere(const struct credential_table *table, const struct credential *credential)
 {
     return credential_find_key(table, principal_key_name(credential->key)) == NULL &&
+           (credential->old_under == 0 ||
+            credential_find_key(table, principal_key_name(credential->old_key)) == NULL) &&
            (credential->kind != CREDENTIAL_HOST || credential_name_is_free(table, credential->name)) &&
            treap_find(&table->by_expiry, (uint64_t)credential->expires_ns) == NULL;
 }
@@ -99,10 +102,13 @@ static void add_stored(struct credential_table *table, const struct credential *
     *stored = (struct stored){.credential = *credential,
                               .by_id.key = credential->id,
                               .by_key.key = principal_key_name(credential->key),
+                              .by_old_key.key = principal_key_name(credential->old_key),
                               .by_name.key = hash_host_name(bytes_of_text(credential->name)),
                               .by_expiry.key = (uint64_t)credential->expires_ns};
     treap_insert(&table->by_id, &stored->by_id);
     treap_insert(&table->by_key, &stored->by_key);
+    if (credential->old_under != 0)
+        treap_insert(&table->by_old_key, &stored->by_old_key);
     if (credential->kind == CREDENTIAL_HOST)
         treap_insert(&table->by_name, &stored->by_name);
     if (credential->expires_ns != 0)
@@ -144,6 +150,8 @@ void credential_drop(struct credential_table *table, uint64_t id)
     table->sum -= digest_credential(credential);
     treap_remove(&table->by_id, &stored->by_id);
     treap_remove(&table->by_key, &stored->by_key);
+    if (credential->old_under != 0)
+        treap_remove(&table->by_old_key, &stored->by_old_key);
     if (credential->kind == CREDENTIAL_HOST)
         treap_remove(&table->by_name, &stored->by_name);
     if (credential->expires_ns != 0)

@@ -7,7 +7,7 @@
 
 /* It begins as {0}. */
 struct credential_table {
-    struct treap by_id, by_key;
+    struct treap by_id, by_key, by_old_key;
     struct treap by_name;   /* the hosts, by a hash of the name */
     struct treap by_expiry; /* the invitations that expire */
     struct treap counts;    /* by principal */

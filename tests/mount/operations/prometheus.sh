@@ -48,6 +48,7 @@ eventually all_follow || fail "the ensemble does not start"
 start_mount "$mnt" -o session_timeout=60s
 
 mkdir "$WORK/textfiles"
+ctl backup --retain 1 --metrics "$WORK/textfiles/backup-pactfs.prom" "$WORK/backups" >/dev/null || fail "no backup"
 cp "$examples/alerts.yml" "$WORK"
 sed -E "s/15s/1s/; s/10.0.0.1:9100/$(at 4)/; s/10.0.0.1:7381/$(at 1)/; s/10.0.0.2:7381/$(at 2)/; s/10.0.0.3:7381/$(at 3)/" \
     "$examples/prometheus.yml" >"$WORK/prometheus.yml"

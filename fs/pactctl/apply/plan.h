@@ -1,0 +1,72 @@
+/* plan.h - the difference between a subtree and the znodes that the subtree should have, for `apply` and `revert`.
+ *
+ * The wanted znodes are a struct tar. A plain znode (tar_znode.is_plain) comes from a local directory, and decides only
+ * the kind, the content and the mode. Any other znode also decides the owner, the hard links and the attributes.
+ *
+ * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
+#ifndef PACT_APPLY_PLAN_H
+#define PACT_APPLY_PLAN_H
+
+#include "fs/pactctl/tar/tar.h"
+#include "fs/pactctl/tool/pactctl.h"
+
+enum plan_action { PLAN_DELETE, PLAN_CHANGE, PLAN_CREATE, PLAN_LINK };
+
+enum plan_part {
+    PART_CONTENT = 1,
+    PART_MODE = 2,
+    PART_OWNER = 4,
+    PART_XATTRS = 8,
+    PART_ACL = 16,
+    PART_POLICY = 32,
+    PART_QUOTA = 64
+};
+
+struct plan_item {
+    enum plan_action action;
+    char *path;                     /* from the root; owned */
+    const struct node *present;     /* for DELETE and CHANGE; for LINK, the file if it exists already */
+    const struct tar_znode *wanted; /* the name that has the content; NULL for DELETE */
+    unsigned parts;                 /* for CHANGE: the enum plan_part bits that differ */
+};
+
+/* The items borrow from the two trees. Deletions come first, with each directory after its content. */
+struct plan {
+    struct plan_item *items;
+    size_t count, capacity;
+};
+
+struct plan_sides {
+    const char *path; /* the subtree, as "/" or "/a/b" */
+    const struct state *state;
+    const struct node *top;   /* NULL if the path does not exist */
+    const struct tar *wanted; /* after tar_place; empty if the path should not exist */
+    bool deletes;             /* Names that are not wanted are deleted. */
+};
+
+/* --- plan.c --- */
+
+/* Returns an exit code. Call plan_free even after a failure. */
+int plan_make(const struct plan_sides *sides, struct plan *plan);
+void plan_free(struct plan *plan);
+
+/* --- plan_print.c --- */
+
+/* Prints a line for each item, or appends an object to `list` if that is not NULL. Returns an exit code. */
+int plan_print(const struct plan *plan, bool with_diffs, json_t *list);
+
+/* --- plan_send.c --- */
+
+struct plan_sending {
+    bool only_checks; /* The plan is checked against the limits, but not sent. */
+    bool in_steps, force;
+    /* The result, also after a failure: */
+    size_t transactions;
+    uint64_t first_zxid, last_zxid;
+};
+
+/* Carries out the plan with the tool's session. A transaction fails if one of its znodes has changed since the plan was
+ * made. Returns an exit code. */
+int plan_send(struct tool *tool, const struct plan *plan, struct plan_sending *sending);
+
+#endif

@@ -1,0 +1,113 @@
+/* Shows a plan. diff(1) compares the texts. */
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "fs/client/text/escape.h"
+#include "fs/pactctl/apply/plan.h"
+#include "proto/base/memory.h"
+
+/* The descriptors are inherited by diff. */
+enum { FILE_OLD, FILE_NEW, FILE_DIFF, DIFF_FILES };
+
+/* Returns whether diff has compared the files. */
+static bool run_diff(const int files[DIFF_FILES], const char *path)
+{
+    const size_t cap = ESCAPED * strlen(path) + 1;
+    char *label = mem_alloc(cap), *old = mem_format("/dev/fd/%d", files[FILE_OLD]);
+    escape_line(path, label, cap);
+    char *const arguments[] = {"diff", "-u", "-L", label, "-L", label, old, "-", NULL};
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, files[FILE_NEW], STDIN_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, files[FILE_DIFF], STDOUT_FILENO);
+    pid_t pid;
+    int status = 0;
+    signal(SIGCHLD, SIG_DFL); /* An ignored signal would lose the status. */
+    const bool has_run =
+        posix_spawnp(&pid, "diff", &actions, NULL, arguments, environ) == 0 && waitpid(pid, &status, 0) == pid;
+    posix_spawn_file_actions_destroy(&actions);
+    free(label);
+    free(old);
+    return has_run && WIFEXITED(status) && WEXITSTATUS(status) <= 1;
+}
+
+/* Returns the text, which the caller frees, or NULL if diff has failed. */
+static char *unified_diff(const struct plan_item *item, size_t *len)
+{
+    const struct data *data = item->present != NULL ? node_data(item->present) : NULL;
+    char *old = mem_alloc(data_size(data) + 1), *text = NULL;
+    const struct bytes contents[DIFF_FILES] = {[FILE_OLD] = {old, data_read(data, 0, old, data_size(data))},
+                                               [FILE_NEW] =
+                                                   item->wanted != NULL ? item->wanted->data : (struct bytes){0}};
+    int files[DIFF_FILES];
+    bool is_ready = true;
+    for (size_t i = 0; i < DIFF_FILES; i++) {
+        files[i] = memfd_create("diff", 0);
+        is_ready =
+            is_ready && files[i] >= 0 &&
+            (contents[i].len == 0 || pwrite(files[i], contents[i].at, contents[i].len, 0) == (ssize_t)contents[i].len);
+    }
+    const off_t size = is_ready && run_diff(files, item->path) ? lseek(files[FILE_DIFF], 0, SEEK_END) : -1;
+    if (size >= 0) {
+        *len = (size_t)size;
+        text = mem_alloc(*len + 1);
+    }
+    if (text != NULL && pread(files[FILE_DIFF], text, *len, 0) != size) {
+        free(text);
+        text = NULL;
+    }
+    for (size_t i = 0; i < DIFF_FILES; i++)
+        if (files[i] >= 0)
+            close(files[i]);
+    free(old);
+    return text;
+}
+
+static bool changes_content(const struct plan_item *item)
+{
+    if (item->action == PLAN_DELETE)
+        return data_size(node_data(item->present)) > 0;
+    return item->action == PLAN_CREATE ? item->wanted->data.len > 0 : (item->parts & PART_CONTENT) != 0;
+}
+
+static void print_plan_item(const struct plan_item *item, struct bytes diff, json_t *list)
+{
+    static const char *const actions[] = {
+        [PLAN_DELETE] = "delete", [PLAN_CHANGE] = "change", [PLAN_CREATE] = "create", [PLAN_LINK] = "link"};
+    static const char *const names[] = {"content", "mode", "owner", "xattrs", "acl", "policy", "quota"};
+    json_t *parts = json_array();
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (item->parts & 1u << i)
+            json_array_append_new(parts, json_string(names[i]));
+    if (list != NULL) {
+        json_array_append_new(list, json_pack("{s:s,s:o,s:o,s:o*}", "action", actions[item->action], "path",
+                                              json_text(item->path, strlen(item->path)), "parts", parts, "diff",
+                                              diff.len > 0 ? json_text(diff.at, diff.len) : NULL));
+        return;
+    }
+    printf("%s ", actions[item->action]);
+    print_escaped(item->path, escape_line);
+    for (size_t i = 0; i < json_array_size(parts); i++)
+        printf("%s%s", i == 0 ? " (" : ", ", json_string_value(json_array_get(parts, i)));
+    puts(item->parts != 0 ? ")" : "");
+    if (diff.len > 0)
+        fwrite(diff.at, 1, diff.len, stdout);
+    json_decref(parts);
+}
+
+int plan_print(const struct plan *plan, bool with_diffs, json_t *list)
+{
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct plan_item *item = &plan->items[i];
+        const bool has_diff = with_diffs && changes_content(item);
+        size_t len = 0;
+        char *diff = has_diff ? unified_diff(item, &len) : NULL;
+        if (has_diff && diff == NULL)
+            return fail("%s: the program diff is missing or has failed", item->path);
+        print_plan_item(item, (struct bytes){diff, len}, list);
+        free(diff);
+    }
+    return EXIT_DONE;
+}

@@ -1,0 +1,17 @@
+/* backup_series.h - a directory with the newest backups, for `backup --retain`. The functions that return an exit code
+ * print a message first, unless the code is EXIT_DONE. */
+#ifndef PACT_BACKUP_SERIES_H
+#define PACT_BACKUP_SERIES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Returns the path for a backup that is taken now. The caller frees it. */
+char *series_next_path(const char *directory);
+/* Deletes the oldest backups until `count` are left. `newest` is a path of series_next_path, which stays even if the
+ * clock has gone back. Files with other names stay too. Returns an exit code. */
+int series_trim(const char *directory, const char *newest, int64_t count);
+/* Writes the time of the last success for Prometheus. A failure only creates a missing file. Returns an exit code. */
+int series_write_metrics(const char *path, bool has_succeeded);
+
+#endif
