@@ -114,6 +114,9 @@ static bool begins_trial(struct client *client, const struct link_load *load, bo
     if (client->trials >= client->servers.count / 2 ||
         late_bytes <= LIMIT_FRAME_BYTES + state_view_bytes(client->tree.state))
         return false;
+    /* The renewal of the session may be just behind the data that arrives. After a move it would be behind it again. */
+    if (client->trials > 0 && load->received_bytes >= CLIENT_BULK_BYTES && learner_is_at_risk(client->learner))
+        return false;
     client->trials++;
     client->trial_ms = now_ms;
     return true;

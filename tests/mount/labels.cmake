@@ -11,7 +11,7 @@ set(mount_default
     locks locks_herd session fence grace                                     # locked and fenced
     ghost_kinds close_events missed fanotify                                 # events
     setup_hosts setup_leave grants members                                   # hosts, keys and members
-    backup export setup_restore_command at authors                           # backups and history
+    backup export setup_restore_command at authors apply                     # backups and history
     subscriptions keep cache_file versions_reads                             # what a mount keeps
     large_writes tree_limit                                                  # limits
     metrics mount_metrics pactctl_paths pactctl_quotes pactctl_watch         # monitoring and pactctl
@@ -25,7 +25,7 @@ set(mount_fast posix fsx one_process closing writeback written_files truncations
 # Together these use most of what the programs can do, so they run under the sanitizers. The others do so with --soak.
 set(mount_essential at backup borders crowd missed missed_by_name borders_by_name export fsx fsx_tree subscriptions links locks
                     members metrics one_process open_files posix processes restore session versions_reads versions_rights versions_sync
-                    grace txn zookeeper)
+                    grace txn zookeeper apply traffic)
 
 # These make no mount and need no root, so they run on any machine.
 set(mount_unprivileged alerts backup clock import_check long_close pactctl_large pactctl_quotes refused_writes shares timed_checks

@@ -41,8 +41,10 @@ add_test(NAME sim.seeds COMMAND sim --seeds 1:40)
 add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
 # With this seed, a new worker fetches an open file of a large directory.
 add_test(NAME sim.open_file_cost COMMAND sim --seed 1798619823356)
+# With this seed, a host behind a thin link tries several servers, and must renew its session between the trials.
+add_test(NAME sim.thin_trials COMMAND sim --slow --seed 1012)
 add_test(NAME sim.slow COMMAND sim --slow --count 32)
-set_tests_properties(sim.seeds sim.slow sim.uncommitted_digest sim.open_file_cost
+set_tests_properties(sim.seeds sim.slow sim.thin_trials sim.uncommitted_digest sim.open_file_cost
     PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")

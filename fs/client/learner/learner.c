@@ -103,6 +103,9 @@ void learner_up(struct learner *learner, uint64_t now_ms, const uint8_t *nonce, 
     attach->pid = learner->pid;
     if (learner->previous.session != 0)
         learner_previous_ask(learner, attach);
+    /* The answer to a later heartbeat could wait behind the tree, because the new link's rate is not known yet. */
+    if (learner->beats_early && learner_is_at_risk(learner))
+        learner_send_heartbeat(learner, output);
 }
 
 void learner_down(struct learner *learner, uint64_t now_ms, struct learner_output *output)

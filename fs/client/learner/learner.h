@@ -167,6 +167,8 @@ enum learner_service {
     LEARNER_ATTACHES_LATE
 };
 enum learner_service learner_service(const struct learner *learner);
+/* Returns whether a quarter of the session's time has passed without a renewal. */
+bool learner_is_at_risk(const struct learner *learner);
 /* What learner_submit would say now, but for TOO_MANY. */
 int learner_writable(const struct learner *learner);
 

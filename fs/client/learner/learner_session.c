@@ -145,15 +145,20 @@ bool learner_beats(const struct learner *learner)
     return learner->phase == ATTACHED ? !learner->reads : learner->phase == ATTACHING && learner->beats_early;
 }
 
+bool learner_is_at_risk(const struct learner *learner)
+{
+    return learner->session != 0 && learner->now_ms >= learner->renewed_ms + learner->timeout_ms / 4;
+}
+
 enum learner_service learner_service(const struct learner *learner)
 {
     if (!learner_beats(learner) || learner->closing || (learner->phase == ATTACHED && !learner->ready))
         return LEARNER_SERVED_WELL;
     if (learner->replica_lags)
         return LEARNER_REPLICA_LAGS;
-    const bool is_at_risk = learner->session != 0 && learner->now_ms >= learner->renewed_ms + learner->timeout_ms / 4;
     if (learner->phase != ATTACHED)
-        return is_at_risk && learner->late_ms >= LEARNER_HASTE_MS ? LEARNER_ATTACHES_LATE : LEARNER_SERVED_WELL;
+        return learner_is_at_risk(learner) && learner->late_ms >= LEARNER_HASTE_MS ? LEARNER_ATTACHES_LATE
+                                                                                   : LEARNER_SERVED_WELL;
     if (learner->late_ms >= LEARNER_ANSWER_MS)
         return LEARNER_ANSWERS_LATE;
     return lag_ms(&learner->behind, learner->now_ms) >= LIMIT_LAG_MS ? LEARNER_FALLS_BEHIND : LEARNER_SERVED_WELL;

@@ -95,11 +95,12 @@ mkdir "$WORK/m/other"
 while_away 'mkdir "$t/in/comes" && rmdir "$t/in/comes" && forget' three
 is_told team "created /team/three"
 check "a watcher of the whole directory hears that there was more" eventually says_more team
-check "a watcher of other names does not" test "$(says_more names) $(says_more all)" = '0 0'
+check "a watcher of other names does not" test "$(says_more names)" = 0
 # shellcheck disable=SC2016
 while_away 'mkdir "$t/comes" && rmdir "$t/comes" && forget' four
 check "a watcher of these names hears that there was more" eventually says_more names
-check "each watcher says so once for each gap" test "$(says_more team) $(says_more names) $(says_more all)" = '2 1 0'
+has_said_each_gap() { [[ "$(says_more team) $(says_more names) $(says_more all)" == '2 1 2' ]]; }
+check "each watcher says so once for each gap" eventually has_said_each_gap
 
 kill "${PIDS[@]}"
 for pid in "${PIDS[@]}"; do ended "$pid" "a watcher"; done

@@ -167,6 +167,14 @@ writer_goes_on "with the new members"
 on 4 systemctl stop writer
 check "all $(acknowledged) acknowledged writes are there" eventually has_all_writes 5
 
+stage "the backup timer"
+check "the timer is off by default" not on 5 systemctl is-enabled pactfs-backup.timer
+check "the timer starts" on 5 systemctl enable --now pactfs-backup.timer
+on 5 sh -c 'echo RETAIN=1 >/etc/pactfs/backup'
+for _ in 1 2; do check "its service succeeds" on 5 systemctl start pactfs-backup.service; done
+check "one good backup is kept" on 5 sh -c 'pactctl backup --check /var/backups/pactfs/*'
+check "the metric is written" on 5 grep -q 'seconds [1-9]' /var/lib/prometheus/node-exporter/backup-pactfs.prom
+
 stage "the restore"
 on 5 pactctl backup - >"$WORK/backup" || fail "no backup is made"
 on 4 touch /mnt/pact/regretted

@@ -153,7 +153,7 @@ try:
     for step in range(int(STEPS)):
         deck = deck or rng.sample(list(WEIGHTS), counts=WEIGHTS.values(), k=sum(WEIGHTS.values()))
         action, chosen = deck.pop(), rng.choice(HOSTS)
-        print(step, action, chosen, flush=True)
+        print('#', step, action, chosen, flush=True)
         getattr(world, action)(chosen)
         world.check(world.secrets if action in ('change_key', 'restore', 'revoke') else world.secrets[-5:])
     world.check(world.secrets)

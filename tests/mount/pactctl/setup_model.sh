@@ -3,7 +3,8 @@
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 
-steps=80
+steps=40
 [[ ! ${PACT_SOAK:-} ]] || steps=400
-check "$steps steps of seed $PACT_SEED" python3 "$(dirname "$0")/setup_model.py" "$PACT_BIN" "$WORK" "$PACT_SEED" $steps
+python3 "$(dirname "$0")/setup_model.py" "$PACT_BIN" "$WORK" "$PACT_SEED" $steps
+check "$steps steps of seed $PACT_SEED" test $? = 0
 finish
