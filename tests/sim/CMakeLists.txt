@@ -43,8 +43,12 @@ add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
 add_test(NAME sim.open_file_cost COMMAND sim --seed 1798619823356)
 # With this seed, a host behind a thin link tries several servers, and must renew its session between the trials.
 add_test(NAME sim.thin_trials COMMAND sim --slow --seed 1012)
+# With these seeds, a mount reads from a slow replica without a leader, while the other replicas have elected one.
+add_test(NAME sim.reads_behind_thin_input COMMAND sim --slow --seed 1798631601211)
+add_test(NAME sim.reads_behind_thin_output COMMAND sim --slow --seed 1798631601363)
 add_test(NAME sim.slow COMMAND sim --slow --count 32)
-set_tests_properties(sim.seeds sim.slow sim.thin_trials sim.uncommitted_digest sim.open_file_cost
+set_tests_properties(sim.seeds sim.slow sim.thin_trials sim.reads_behind_thin_input sim.reads_behind_thin_output
+    sim.uncommitted_digest sim.open_file_cost
     PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")

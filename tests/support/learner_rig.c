@@ -126,6 +126,8 @@ struct rig rig_attached(void)
 void rig_attach_again(struct rig *rig)
 {
     rig_up(rig);
+    if (learner_is_at_risk(rig->learner))
+        expect_send(rig, MESSAGE_HEARTBEAT);
     rig_hear(rig, rig_good_answer(rig));
     expect_state(rig, CLIENT_CONNECTED, SESSION);
     expect_send(rig, MESSAGE_HEARTBEAT);

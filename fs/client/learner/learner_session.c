@@ -184,8 +184,12 @@ static void give_up(struct learner *learner, struct learner_output *output)
 /* A replica that cannot reach the others may say nothing; one that is to send its tree may have many to serve first. */
 static uint64_t answer_due_ms(const struct learner *learner)
 {
-    if (learner->reads)
-        return learner->attach_ms + LEARNER_READING_MS;
+    if (learner->reads) {
+        /* The others may have elected a leader without this replica, and could still save the session. */
+        const bool hurries = learner->session != 0 && !learner->loading &&
+                             learner->attach_ms + LEARNER_HASTE_MS < learner_expiry_ms(learner);
+        return learner->attach_ms + (hurries ? LEARNER_HASTE_MS : LEARNER_READING_MS);
+    }
     bool waits = learner->phase == ATTACHING || (learner->phase == RELEASING && !learner->previous_copies);
     return waits ? learner->attach_ms + LEARNER_ATTACH_MS : UINT64_MAX;
 }

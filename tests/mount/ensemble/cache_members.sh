@@ -30,8 +30,8 @@ save() {
     boot "$1" "$2"
     eventually is_saved "$3" || fail "the file is not written"
 }
-survives() { # WHAT TEXT SERVERS KEY
-    check "$1 refuses the mount" eventually is_refused
+survives() { # WHAT TEXT SERVERS KEY [CONDITION]
+    check "$1 refuses the mount" eventually "${5:-is_refused}"
     stop_mount "$mnt"
     check "$1: the running mount has kept its file" is_saved "$2"
     boot "$3" "$4"
@@ -70,7 +70,8 @@ save "$(first)" "$WORK/app.key" precious
 kill_all
 mv "$WORK/data-1" "$WORK/aside"
 start_replica 1
-survives "an empty replica" precious "$(first)" "$WORK/app.key"
+is_unknown() { grep -q 'turned away: the replica does not know the key' "$WORK/replica-1.log"; }
+survives "an empty replica" precious "$(first)" "$WORK/app.key" is_unknown
 for i in 2 3; do start_replica $i; done
 kill_replica 1
 eventually leader || fail "nobody leads"
