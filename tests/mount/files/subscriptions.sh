@@ -84,7 +84,8 @@ has_files() { sync "$WORK/c" && (($(here "$WORK/c") == 22 + $1)); }
 for i in 1 2; do ls "$WORK/c/$i" >"$WORK/read"; done
 check "two programs that look into one directory each get no other" has_files 2
 ls "$WORK/c"/{3..6} >"$WORK/read"
-check "one that goes from each to the next gets further ones" eventually eval 'sync "$WORK/c" && (($(here "$WORK/c") > 22 + 6))'
+has_further_files() { sync "$WORK/c" && (($(here "$WORK/c") > 22 + 6)); }
+check "one that goes from each to the next gets further ones" eventually has_further_files
 check "and a walk finds every file once" test "$(find "$WORK/c" -type f -size 70000c | wc -l)" == 20
 stop_mount "$WORK/c"
 
