@@ -47,6 +47,7 @@ static void dial_message(void *arg, const void *message, size_t len)
 {
     struct client *client = arg;
     struct inbox_item item = {.kind = INBOX_MESSAGE, .link = client->link, .len = len};
+    client->small_bytes += len < LIMIT_BLOCK_BYTES ? len : 0;
     inbox_add(&client->inbox, &item, message);
 }
 
@@ -100,19 +101,37 @@ static bool is_silent(struct client *client, uint64_t now_ms)
     return client->silent_ms >= CLIENT_SILENCE_MS;
 }
 
+/* A reconnect keeps the content of the files that are larger than a block. */
+static uint64_t count_reload_bytes(const struct state *view)
+{
+    uint64_t bytes = state_view_bytes(view), cursor = 0;
+    if (state_version(view) < STATE_VERSION_SPARING)
+        return bytes;
+    for (const struct node *node; bytes > 0 && (node = state_each_node(view, &cursor)) != NULL;)
+        if (data_size(node_data(node)) > LIMIT_BLOCK_BYTES && !data_is_absent(node_data(node)))
+            bytes -= number_min(bytes, data_size(node_data(node)));
+    return bytes;
+}
+
 /* Only a trial shows whether the thin part of the link is at the server or here. A move loads the view again, so it
  * must be able to save more than that. If a majority of the servers is no better, the client stays. */
 static bool begins_trial(struct client *client, const struct link_load *load, bool is_behind, uint64_t now_ms)
 {
     if (now_ms - client->trial_ms >= CLIENT_TRIALS_MS)
         client->trials = 0;
+    const uint64_t received_bytes = load->received_bytes + client->small_bytes;
     if (!is_behind)
-        client->current_bytes = load->received_bytes;
+        client->current_bytes = received_bytes;
     const bool sends_late = load->delay_ms >= LIMIT_SLOW_MS + number_min(2 * load->empty_ms, LIMIT_SLOW_MS);
     const uint64_t late_bytes =
-        (sends_late ? link_queued_bytes(dial_link(client->dial)) : 0) + load->received_bytes - client->current_bytes;
-    if (client->trials >= client->servers.count / 2 ||
-        late_bytes <= LIMIT_FRAME_BYTES + state_view_bytes(client->tree.state))
+        (sends_late ? link_queued_bytes(dial_link(client->dial)) : 0) + received_bytes - client->current_bytes;
+    if (client->trials >= client->servers.count / 2 || late_bytes <= LIMIT_FRAME_BYTES) {
+        client->move_bytes = 0;
+        return false;
+    }
+    if (client->move_bytes == 0)
+        client->move_bytes = LIMIT_FRAME_BYTES + count_reload_bytes(client->tree.state);
+    if (late_bytes <= client->move_bytes)
         return false;
     /* The renewal of the session may be just behind the data that arrives. After a move it would be behind it again. */
     if (client->trials > 0 && load->received_bytes >= CLIENT_BULK_BYTES && learner_is_at_risk(client->learner))

@@ -83,6 +83,8 @@ struct client {
     uint64_t received, silent_ms; /* of the link that is up: genuine frames; own running time since the last */
     uint64_t bulk_bytes, bulk_ms; /* what that link had carried when it last was busy, and when that was */
     uint64_t current_bytes;       /* what that link had brought when the tree last was current */
+    uint64_t small_bytes;         /* of the small messages received, which the link's load leaves out */
+    uint64_t move_bytes;          /* what a move would cost, counted once while the client is late; otherwise 0 */
     uint64_t trials, trial_ms;    /* the servers that were left for a thin link, and when the last one was */
 
     pthread_mutex_t mutex;

@@ -46,9 +46,12 @@ add_test(NAME sim.thin_trials COMMAND sim --slow --seed 1012)
 # With these seeds, a mount reads from a slow replica without a leader, while the other replicas have elected one.
 add_test(NAME sim.reads_behind_thin_input COMMAND sim --slow --seed 1798631601211)
 add_test(NAME sim.reads_behind_thin_output COMMAND sim --slow --seed 1798631601363)
+# With these seeds, a mount falls behind at a replica with thin links: by large changes, and by many small ones.
+add_test(NAME sim.large_changes_late COMMAND sim --slow --seed 1798632118309)
+add_test(NAME sim.small_changes_late COMMAND sim --slow --seed 1798632119719)
 add_test(NAME sim.slow COMMAND sim --slow --count 32)
 set_tests_properties(sim.seeds sim.slow sim.thin_trials sim.reads_behind_thin_input sim.reads_behind_thin_output
-    sim.uncommitted_digest sim.open_file_cost
+    sim.large_changes_late sim.small_changes_late sim.uncommitted_digest sim.open_file_cost
     PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")

@@ -25,11 +25,25 @@ struct scene {
     uint64_t committed[STALE_STEPS]; /* at the last steps */
     size_t steps;
     uint64_t bulk_bytes;
+    bool has_settled;                   /* The ensemble has had the time to find its slow members. */
+    unsigned thin_servers;              /* a bit for each server with slow links */
+    uint64_t at_thin_us[ENDS_MAX];      /* when each mount last was the client of such a server */
+    uint64_t leader_bytes[SERVERS_MAX]; /* what each server had received from the others when it last led */
 };
 
 /* --- the checks of each step --- */
 
-static void judge_mount(const struct scene *scene, struct mount *mount)
+static uint64_t bytes_from_servers(const struct cluster *cluster, unsigned index)
+{
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        bytes += carrier_load(cluster, index, i).received_bytes;
+    return bytes;
+}
+
+/* The short bound is for the clients of the healthy majority. A thin link can serve a mount well until a large change
+ * comes, so only then has that mount a reason to move. */
+static void judge_mount(struct scene *scene, struct mount *mount)
 {
     struct cluster *cluster = scene->cluster;
     struct client_info info;
@@ -38,8 +52,24 @@ static void judge_mount(const struct scene *scene, struct mount *mount)
     if (mount->position < scene->committed[scene->steps % STALE_STEPS] && !info.is_stale)
         violated(cluster, "Stale", "mount %u has been behind for %d ms, and does not say so", mount->index,
                  STALE_STEPS * STEP_MS);
-    if (scene->bound_ms && !(scene->far_mounts >> mount->index & 1) && waited_ms > scene->bound_ms + STEP_MS)
+    if (info.replica != 0 && scene->thin_servers >> (info.replica - 1) & 1)
+        scene->at_thin_us[mount->index] = cluster->now_us;
+    const bool is_of_majority = scene->at_thin_us[mount->index] < mount->done_called_us;
+    const uint64_t bound_ms = scene->has_settled && is_of_majority ? SOONEST_BOUND_MS : scene->bound_ms;
+    if (bound_ms && !(scene->far_mounts >> mount->index & 1) && waited_ms > bound_ms + STEP_MS)
         violated(cluster, "Bound", "no write of mount %u has finished for %" PRIu64 " ms", mount->index, waited_ms);
+}
+
+/* Returns the index of the leader, or the number of servers. */
+static unsigned find_leader(const struct cluster *cluster)
+{
+    for (unsigned i = 0; i < cluster->server_count; i++) {
+        struct server_view view;
+        server_view(cluster->servers[i], &view);
+        if (view.leading)
+            return i;
+    }
+    return cluster->server_count;
 }
 
 static void play(struct scene *scene, uint64_t for_ms)
@@ -53,6 +83,9 @@ static void play(struct scene *scene, uint64_t for_ms)
             violated(cluster, "Session", "a session has ended");
         for (unsigned i = 0; i < cluster->mount_count; i++)
             judge_mount(scene, cluster->mounts[i]);
+        const unsigned leader = find_leader(cluster);
+        if (leader < cluster->server_count)
+            scene->leader_bytes[leader] = bytes_from_servers(cluster, leader);
         scene->committed[scene->steps++ % STALE_STEPS] = check_committed(cluster);
     }
 }
@@ -64,18 +97,6 @@ static uint64_t pick_scale(struct cluster *cluster, uint64_t least, uint64_t mos
 {
     const uint64_t from = least << pick(cluster, (uint64_t)(64 - __builtin_clzll(most / least)));
     return pick_between(cluster, from, 2 * from < most ? 2 * from : most);
-}
-
-/* Returns the index of the leader, or the number of servers. */
-static unsigned find_leader(const struct cluster *cluster)
-{
-    for (unsigned i = 0; i < cluster->server_count; i++) {
-        struct server_view view;
-        server_view(cluster->servers[i], &view);
-        if (view.leading)
-            return i;
-    }
-    return cluster->server_count;
 }
 
 /* Narrows the links from the end, those to the end, or both. */
@@ -133,14 +154,17 @@ static void play_slow_minority(struct scene *scene)
     for (uint64_t left = pick_between(cluster, 1, cluster->server_count / 2); left-- > 0;) {
         const unsigned index = (unsigned)((first + cluster->server_count - left) % cluster->server_count);
         scene->bound_ms += left ? BOUND_MS / 2 : 0; /* Each slow member may have to be found out in turn. */
-        if (chance(cluster, 400))
+        if (chance(cluster, 400)) {
             slow_down_disk(cluster, index, pick_scale(cluster, 40, 5000));
-        else
+        } else {
             narrow_links(cluster, index, pick_scale(cluster, 300, 500000));
+            scene->thin_servers |= 1u << index;
+        }
     }
     write_bulks(scene, pick(cluster, 3), LIMIT_DATA_BYTES / 2);
     play(scene, scene->bound_ms + BOUND_MS / 2);
-    scene->bound_ms = SOONEST_BOUND_MS;
+    scene->bound_ms = BOUND_MS;
+    scene->has_settled = true;
     play(scene, SETTLE_MS / 2);
 }
 
@@ -173,7 +197,6 @@ static void play_thin_member(struct scene *scene)
     const uint64_t rate = pick_scale(cluster, ENOUGH_RATE, 500000);
     struct server *member = cluster->servers[index];
     struct server_view view;
-    uint64_t received_bytes = 0;
     narrow_links(cluster, index, rate);
     if (chance(cluster, 600))
         server_crash(member, PROCESS_KILLED);
@@ -183,11 +206,11 @@ static void play_thin_member(struct scene *scene)
         server_start(member);
     play(scene, 8000 + 2000 * scene->bulk_bytes / rate);
     server_view(member, &view);
-    for (unsigned i = 0; i < cluster->server_count; i++)
-        received_bytes += carrier_load(cluster, index, i).received_bytes;
+    /* What a leader receives are its clients' requests, and no data that it fetches. */
+    const uint64_t received_bytes = bytes_from_servers(cluster, index) - scene->leader_bytes[index];
     if (view.applied < scene->committed[scene->steps % STALE_STEPS] || (!view.following && !view.leading))
         violated(cluster, "CatchUp", "replica %u does not catch up at %" PRIu64 " bytes a second", view.id, rate);
-    /* A leader may get a request, and later its entry. It may also try each of its links once. */
+    /* A change of the leader can cut a transfer short. Each leader may also try the link once. */
     if (received_bytes > 2 * scene->bulk_bytes + (uint64_t)cluster->server_count * PEER_BALLAST_BYTES)
         violated(cluster, "CatchUp", "replica %u has got %" PRIu64 " bytes for %" PRIu64, view.id, received_bytes,
                  scene->bulk_bytes);

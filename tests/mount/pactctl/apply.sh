@@ -16,7 +16,8 @@ is_applied() { sync m && diff -r --no-dereference -x .git src m/app; }
 described() {
     sync m
     find m/app -printf '%p %y %m %U %n %l\n' -type f -exec md5sum {} + | sort
-    find m/app -print0 | sort -z | xargs -0 getfattr -h -d -m '^user.(note|pact.policy|pact.quota)' | grep .
+    find m/app -print0 | sort -z | xargs -0 getfattr -h -d -m '^user.note' | grep .
+    find m/app -type d -printf '%p/.pact/quota\0%p/.pact/children\0' | sort -z | xargs -0 grep -Hs .
 }
 
 echo "# apply"
@@ -89,11 +90,13 @@ check "a write to a file that is to be deleted" loses_against ctl set /app/lock 
 echo "# revert"
 mkdir m/app/queue 'm/app/queue/job-{seq}' && ln m/app/config m/app/queue/hard && ln m/app/old m/app/queue/older
 mkfifo m/app/pipe && setfattr -n user.note -v kept m/app/config && ctl set /app/queue data
+echo 'nodes 9' | tee m/app/{queue,web}/.pact/quota >/dev/null && echo '{seq}' >m/app/queue/.pact/children
 good=$(described) then=$(now)
 ctl backup backup >/dev/null
 spoil() {
     rm -r m/app/{queue,large,old,pipe} && echo bad | tee m/app/config m/app/pipe >m/app/new && chown 5:5 m/app/web/index
     setfattr -x user.note m/app/config && setfattr -n user.note -v new m/app/web
+    echo 'nodes 1' >m/app/web/.pact/quota && echo '{seq}' >m/app/web/.pact/children
 }
 for source in "--to=$then" --from=backup; do
     spoil
