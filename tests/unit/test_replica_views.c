@@ -28,7 +28,7 @@ static void attach_view(struct probe *probe, const struct host *host, const char
 static void ask(struct probe *probe, enum subscription_kind kind, uint64_t id, const char *path, uint64_t number)
 {
     const struct subscribe_item list = {kind, id, {path, strlen(path)}, number};
-    probe_send(probe, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {&list, 1}});
+    probe_send(probe, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {.list = &list, .count = 1}});
 }
 
 /* Whether the records that have come are in order, and end with this answer. */
@@ -89,8 +89,10 @@ static void too_many_subscriptions_are_refused(void **state)
     attach_view(&mount, host, "greedy");
     for (size_t i = 0; i < LIMIT_SUBSCRIPTIONS; i++)
         list[i] = (struct subscribe_item){SUBSCRIBE_NAMES, ROOT_ID, {"", 0}, i + 1};
-    probe_send(&mount, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {list, LIMIT_SUBSCRIPTIONS}});
-    probe_send(&mount, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {list, LIMIT_SUBSCRIPTIONS}});
+    probe_send(&mount,
+               &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {.list = list, .count = LIMIT_SUBSCRIPTIONS}});
+    probe_send(&mount,
+               &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {.list = list, .count = LIMIT_SUBSCRIPTIONS}});
     assert_true(probe_expect(&mount, MESSAGE_REFUSED));
     assert_int_equal(mount.last.refused.code, ERR_TOO_MANY);
     probe_open(&other, host->address, NULL);
