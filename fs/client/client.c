@@ -13,7 +13,7 @@
 #include "fs/client/client_turn.h"
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/state/apply/split.h"
 
 /* --- opening --- */

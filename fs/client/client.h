@@ -14,7 +14,7 @@
 #include "fs/client/diff/diff.h"
 #include "fs/client/learner/learner_types.h"
 #include "proto/message.h"
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 #include "replica/state/state.h"
 #include "replica/state/view.h"
 

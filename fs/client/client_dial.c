@@ -5,7 +5,7 @@
 
 #include "fs/client/client_internal.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* --- refusals --- */
 

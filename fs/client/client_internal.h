@@ -19,7 +19,7 @@
 #include "fs/client/servers.h"
 #include "fs/client/tree.h"
 #include "proto/codec.h"
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 
 enum {
     CLIENT_PATIENCE_MS = 300,     /* with several servers: one whose link is not up by then is left for the next */

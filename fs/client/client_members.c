@@ -18,7 +18,7 @@
 #include "fs/client/client_internal.h"
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     /* The first round is over when the leader has been silent for NO_LEADER_GRACE_MS. An election is over sooner than

@@ -10,7 +10,7 @@
 #include "fs/client/client_internal.h"
 #include "fs/client/client_turn.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* --- carrying out what the learner asks for --- */
 

@@ -1,7 +1,7 @@
 /* Updates the client's tree by applying entries or by replacing it with a loaded tree, and runs the callbacks. */
 #include "fs/client/client_internal.h"
 
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 void client_broken(struct client *client, int code)
 {

@@ -7,7 +7,7 @@
 #include "fs/client/client_internal.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/view/subscriptions.h"
 
 /* A step of at least this size that reports no change is taken to be part of a directory listing. */

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "fs/client/client_internal.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     SERVER_QUIET_MS = 2500, /* After this much silence the next replica is tried. */

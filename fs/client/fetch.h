@@ -3,8 +3,8 @@
 #ifndef PACT_FETCH_H
 #define PACT_FETCH_H
 
+#include "proto/net/link/link.h"
 #include "proto/query.h"
-#include "replica/net/link/link.h"
 #include "replica/state/state.h"
 
 struct fetch_options {

@@ -8,7 +8,7 @@
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "replica/os/replace_file.h"
+#include "proto/os/replace_file.h"
 
 static const char marker[] = "# pactfs rewrites this file when the members change. Delete this line to stop that.\n";
 

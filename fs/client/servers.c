@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "proto/base/errors.h"
-#include "replica/net/address.h"
-#include "replica/os/clock.h"
+#include "proto/net/address.h"
+#include "proto/os/clock.h"
 
 static int add_server(struct servers *servers, const char *at, size_t len, char *text, size_t text_len)
 {

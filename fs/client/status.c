@@ -4,8 +4,8 @@
 
 #include "fs/client/client_internal.h"
 #include "proto/base/memory.h"
-#include "replica/net/address.h"
-#include "replica/os/clock.h"
+#include "proto/net/address.h"
+#include "proto/os/clock.h"
 
 struct exchange {
     bool up, answered;

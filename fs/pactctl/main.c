@@ -7,8 +7,8 @@
 
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/pactctl.h"
-#include "replica/os/descriptors.h"
-#include "replica/os/signals.h"
+#include "proto/os/descriptors.h"
+#include "proto/os/signals.h"
 
 struct command {
     const char *name;

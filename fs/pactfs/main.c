@@ -13,10 +13,10 @@
 
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/supervisor.h"
-#include "replica/os/descriptors.h"
-#include "replica/os/log_queue.h"
-#include "replica/os/privileges.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/descriptors.h"
+#include "proto/os/log_queue.h"
+#include "proto/os/privileges.h"
+#include "proto/os/stderr_line.h"
 
 static int complain(const char *text)
 {

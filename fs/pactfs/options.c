@@ -17,9 +17,9 @@
 #include "fs/pactfs/repeats.h"
 #include "proto/base/quantity.h"
 #include "proto/base/text.h"
-#include "replica/net/port.h"
-#include "replica/os/service.h"
-#include "replica/os/stderr_line.h"
+#include "proto/net/port.h"
+#include "proto/os/service.h"
+#include "proto/os/stderr_line.h"
 
 /* What the options point into lives as long as the process, however many -o there are. */
 static void keep(char *list)

@@ -7,7 +7,7 @@
 
 #include "proto/base/bytes.h"
 #include "proto/base/memory.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 static struct bytes name_of(const char *option)
 {

@@ -2,7 +2,7 @@
 #ifndef PACT_SIGNALS_H
 #define PACT_SIGNALS_H
 
-#include "replica/os/signals.h"
+#include "proto/os/signals.h"
 
 static inline sigset_t signals_awaited(void)
 {

@@ -48,10 +48,10 @@
 #include "fs/mount/versions/version_store.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
-#include "replica/net/resolver.h"
-#include "replica/os/clock.h"
-#include "replica/os/service.h"
-#include "replica/os/stderr_line.h"
+#include "proto/net/resolver.h"
+#include "proto/os/clock.h"
+#include "proto/os/service.h"
+#include "proto/os/stderr_line.h"
 
 enum {
     CRASHES = 5, /* within … */

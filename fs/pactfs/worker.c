@@ -14,8 +14,8 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
-#include "replica/os/descriptors.h"
-#include "replica/os/log_queue.h"
+#include "proto/os/descriptors.h"
+#include "proto/os/log_queue.h"
 #include "replica/runtime/embedded.h"
 
 enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };

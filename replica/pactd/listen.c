@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 
 void listen_at(struct options *options, const char *host)
 {

@@ -6,14 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "proto/os/descriptors.h"
+#include "proto/os/log_queue.h"
+#include "proto/os/privileges.h"
+#include "proto/os/report.h"
+#include "proto/os/service.h"
+#include "proto/os/signals.h"
+#include "proto/os/stderr_line.h"
 #include "replica/backup/restored.h"
-#include "replica/os/descriptors.h"
-#include "replica/os/log_queue.h"
-#include "replica/os/privileges.h"
-#include "replica/os/report.h"
-#include "replica/os/service.h"
-#include "replica/os/signals.h"
-#include "replica/os/stderr_line.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/owner.h"
 #include "replica/runtime/replica.h"

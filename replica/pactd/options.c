@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "proto/base/quantity.h"
-#include "replica/net/port.h"
-#include "replica/os/report.h"
+#include "proto/net/port.h"
+#include "proto/os/report.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/options_internal.h"
 #include "replica/state/state.h"

@@ -6,7 +6,7 @@
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 #include "replica/pactd/options_internal.h"
 #include "replica/zk/convert/identity.h"
 #include "replica/zk/policy.h"

@@ -11,9 +11,9 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "replica/os/config.h"
-#include "replica/os/report.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/config.h"
+#include "proto/os/report.h"
+#include "proto/os/stderr_line.h"
 #include "replica/pactd/options_internal.h"
 
 static const char help[] =

@@ -13,9 +13,9 @@
 #include <sodium.h>
 
 #include "proto/base/memory.h"
-#include "replica/net/embedded_files.h"
-#include "replica/os/report.h"
-#include "replica/os/signals.h"
+#include "proto/net/embedded_files.h"
+#include "proto/os/report.h"
+#include "proto/os/signals.h"
 #include "replica/runtime/replica.h"
 #include "replica/store/disk.h"
 #include "replica/store/store.h"

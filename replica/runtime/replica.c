@@ -11,8 +11,8 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/descriptors.h"
-#include "replica/os/priority.h"
+#include "proto/os/descriptors.h"
+#include "proto/os/priority.h"
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/removed.h"

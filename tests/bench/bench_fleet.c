@@ -23,8 +23,8 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/base/timer_wheel.h"
-#include "replica/os/clock.h"
-#include "replica/os/descriptors.h"
+#include "proto/os/clock.h"
+#include "proto/os/descriptors.h"
 #include "tests/bench/bench.h"
 
 enum {

@@ -11,7 +11,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "replica/net/mailbox.h"
+#include "proto/net/mailbox.h"
 #include "tests/bench/bench.h"
 
 /* The replicas are numbered from 0, and the client comes after them. The client uses the first replica, and the last

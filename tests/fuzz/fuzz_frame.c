@@ -1,6 +1,6 @@
 /* Any bytes as frames to both ends of a link that is up, of one that opens, and of one that has not begun. The input
  * is a list of frames, each a byte that says to whom and how it is finished, a length byte, then its bytes. */
-#include "replica/net/link/seal.h"
+#include "proto/net/link/seal.h"
 
 #include <sodium.h>
 #include <stdlib.h>

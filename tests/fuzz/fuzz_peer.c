@@ -1,7 +1,7 @@
 /* A peer that has the key and lies: frames sealed as they should be, in sequence, with any type, acknowledgement,
  * rest and body. The link must not crash, deliver nothing larger than a message may be, and keep within its memory.
  * The input is a list of frames: type, rest (3 bytes), acknowledged (1), length of the body (2). */
-#include "replica/net/link/seal.h"
+#include "proto/net/link/seal.h"
 
 #include <sodium.h>
 #include <stdlib.h>

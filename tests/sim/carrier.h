@@ -1,9 +1,9 @@
-/* carrier.h - in runs with slow faults, the product's own links (replica/net/link) carry the messages. Their pieces,
+/* carrier.h - in runs with slow faults, the product's own links (proto/net/link) carry the messages. Their pieces,
  * windows, pings and silence then meet the bandwidth of the network. The handshake takes no bandwidth. */
 #ifndef PACT_SIM_CARRIER_H
 #define PACT_SIM_CARRIER_H
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 #include "tests/sim/network.h"
 
 struct carriers *carriers_new(void);

@@ -1,9 +1,9 @@
-/* Replaces replica/net/dial.c and link.c: a client's end of a link of the simulated network. */
+/* Replaces proto/net/dial.c and link.c: a client's end of a link of the simulated network. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/memory.h"
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 #include "tests/sim/carrier.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/mount.h"

@@ -1,4 +1,4 @@
-/* Replaces replica/os/clock.c, the runtime's report.c and priority.c, and the system calls that would make two runs of
+/* Replaces proto/os/clock.c, the runtime's report.c and priority.c, and the system calls that would make two runs of
  * one seed differ. */
 #include "tests/sim/process.h"
 
@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
-#include "replica/os/priority.h"
-#include "replica/os/report.h"
+#include "proto/os/clock.h"
+#include "proto/os/priority.h"
+#include "proto/os/report.h"
 #include "tests/sim/wrap.h"
 
 enum { NS_PER_US = 1000, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };

@@ -1,4 +1,4 @@
-/* Replaces replica/net/port.c and mesh.c: a replica's ends of the simulated network's links. Messages are the encoded
+/* Replaces proto/net/port.c and mesh.c: a replica's ends of the simulated network's links. Messages are the encoded
  * ones of the product, but only carrier.c cuts them into frames. */
 #include "replica/runtime/mounts/views.h"
 #include "tests/sim/server_internal.h"
@@ -9,7 +9,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/net/introduction.h"
+#include "proto/net/introduction.h"
 #include "tests/sim/carrier.h"
 #include "tests/sim/mount.h"
 

@@ -2,7 +2,7 @@
 #ifndef PACT_TEST_KEYS_H
 #define PACT_TEST_KEYS_H
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 void make_keys(struct link_keys *mount, struct link_keys *replica);
 

@@ -2,7 +2,7 @@
 #ifndef PACT_TEST_LOOP_H
 #define PACT_TEST_LOOP_H
 
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 
 enum { LOOP_PATIENCE_MS = 20000, LOOP_MOST = 8 };
 

@@ -3,7 +3,7 @@
 #ifndef PACT_TEST_MESHES_H
 #define PACT_TEST_MESHES_H
 
-#include "replica/net/mesh.h"
+#include "proto/net/mesh.h"
 #include "tests/support/loop.h"
 
 struct meshes_end { /* what one replica has seen of one peer */

@@ -1,5 +1,5 @@
 #include "tests/support/ports.h"
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 #define PACT_TEST_PROBE_H
 
 #include "proto/codec.h"
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 #include "replica/state/state.h"
 
 enum { PROBE_WAIT_MS = 30000 };

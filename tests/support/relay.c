@@ -1,6 +1,6 @@
 #include "tests/support/relay.h"
 #include "proto/base/number.h"
-#include "replica/net/link/frame.h"
+#include "proto/net/link/frame.h"
 
 #include <assert.h>
 #include <stdlib.h>

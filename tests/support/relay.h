@@ -6,7 +6,7 @@
 #ifndef PACT_TEST_RELAY_H
 #define PACT_TEST_RELAY_H
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 /* How many of 1,000 frames … */
 struct relay_faults {

@@ -12,7 +12,7 @@
 #include "fs/mount/base/unnamed.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_nodeid.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { DIRECTORY = 7, NEVER_LOOKED_AT = 8 };
 

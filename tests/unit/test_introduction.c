@@ -1,5 +1,5 @@
 /* An introduction reaches a replica that does not know its sender, and only if both have the ensemble's key. */
-#include "replica/net/introduction.h"
+#include "proto/net/introduction.h"
 #include "tests/support/keys.h"
 #include "tests/support/meshes.h"
 

@@ -1,5 +1,5 @@
 /* Key files: what keygen makes, who may read it, and what is said of a file that is not a key. */
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

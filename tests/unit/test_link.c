@@ -1,6 +1,6 @@
 /* Who gets a link, and what forgery, replay and damage do: wrong keys, other versions, strangers, frames altered in any
  * bit. */
-#include "replica/net/link/frame.h"
+#include "proto/net/link/frame.h"
 #include "tests/support/link_pair.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* What flows over a link: how soon an end learns of loss, silence and a full queue, and what credit, pieces and
  * acknowledgements cost. */
-#include "replica/net/link/frame.h"
-#include "replica/net/link/link_internal.h"
+#include "proto/net/link/frame.h"
+#include "proto/net/link/link_internal.h"
 #include "tests/support/link_pair.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* A link keeps the key with which it was opened, even if other handshakes come in between. A client that has one key
  * and names another in a second HELLO gets the rights of the first key. */
-#include "replica/net/link/frame.h"
+#include "proto/net/link/frame.h"
 #include "tests/support/keys.h"
 
 #include <setjmp.h>

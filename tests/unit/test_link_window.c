@@ -1,7 +1,7 @@
 /* How a link's window follows the path: it fills a long path, and keeps the queue of a slow path short. */
 #include "proto/base/number.h"
-#include "replica/net/link/frame.h"
-#include "replica/net/link/window.h"
+#include "proto/net/link/frame.h"
+#include "proto/net/link/window.h"
 #include "tests/support/link_pair.h"
 
 #include <setjmp.h>

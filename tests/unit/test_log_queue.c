@@ -1,8 +1,8 @@
 /* A daemon goes on while nobody reads its log, and each line is later written in order or counted as missing. The
  * daemon is a child process, in which the queue calls pthread_create. */
 #include "proto/base/limits.h"
-#include "replica/os/log_queue.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/log_queue.h"
+#include "proto/os/stderr_line.h"
 
 #include <fcntl.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* A replica's mailbox enforces the limits that nanomsg lacks. It limits the size of a message and the number of
  * connections. It also copes with a lack of descriptors, and with hosts that have vanished. */
-#include "replica/net/mailbox.h"
-#include "replica/os/descriptors.h"
+#include "proto/net/mailbox.h"
+#include "proto/os/descriptors.h"
 #include "tests/support/loop.h"
 
 #include <endian.h>

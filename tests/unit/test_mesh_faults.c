@@ -1,7 +1,7 @@
 /* Meshes when things go wrong: replicas that die, hang, come back or have forgotten; wrong keys; lists that disagree;
  * strangers on the peer port. */
-#include "replica/net/link/frame.h"
-#include "replica/net/mesh_internal.h"
+#include "proto/net/link/frame.h"
+#include "proto/net/mesh_internal.h"
 #include "tests/support/keys.h"
 #include "tests/support/meshes.h"
 #include "tests/support/timed.h"

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "proto/base/errors.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 #define SECOND   INT64_C(1000000000)
 #define LEAP_DAY (1709164800 * SECOND) /* 2024-02-29T00:00:00Z */

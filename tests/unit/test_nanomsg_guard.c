@@ -1,6 +1,6 @@
 /* Errors of the system on which nanomsg would abort. Each case runs in a child, in which seccomp makes a call fail. */
-#include "replica/net/mailbox.h"
-#include "replica/net/socket.h"
+#include "proto/net/mailbox.h"
+#include "proto/net/socket.h"
 #include "tests/support/loop.h"
 
 #include <errno.h>

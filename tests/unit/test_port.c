@@ -1,6 +1,6 @@
 /* Ports and dials over real sockets, TCP on 127.0.0.1 and inproc: addresses, what cannot be opened, talking, and how
  * long a question and its answer take. */
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 #include "tests/support/keys.h"
 #include "tests/support/loop.h"
 

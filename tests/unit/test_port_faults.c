@@ -1,8 +1,8 @@
 /* Ports and dials when things go wrong: a replica that dies, comes back, hangs or is not there; strangers on the port;
  * too many links; and that nothing is lost under load, as the carrier drops frames silently when its buffers are full.
  */
-#include "replica/net/link/seal.h"
-#include "replica/net/sp.h"
+#include "proto/net/link/seal.h"
+#include "proto/net/sp.h"
 #include "tests/support/loop.h"
 #include "tests/support/ports.h"
 #include "tests/support/timed.h"

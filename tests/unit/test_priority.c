@@ -11,7 +11,7 @@
 #include <sys/resource.h>
 #include <uv.h>
 
-#include "replica/os/priority.h"
+#include "proto/os/priority.h"
 
 enum { US = 1000, RUN_US = 2000000, PIECE_US = 8 };
 

@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "replica/os/privileges.h"
+#include "proto/os/privileges.h"
 
 static bool is_confined(void)
 {

@@ -12,7 +12,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
-#include "replica/os/process_memory.h"
+#include "proto/os/process_memory.h"
 
 #define V2_MOUNT "29 23 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n"
 

@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 
 #include "fs/client/client.h"
-#include "replica/net/embedded_files.h"
-#include "replica/os/report.h"
+#include "proto/net/embedded_files.h"
+#include "proto/os/report.h"
 #include "replica/runtime/embedded.h"
 
 struct place {

@@ -1,7 +1,7 @@
 /* No loop waits for a name server, and a name keeps its last addresses. The linker puts a mock in place of getaddrinfo,
  * which the resolver's threads (pthread_create) call. */
 #include "fs/client/servers.h"
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 #include "tests/support/meshes.h"
 
 #include <arpa/inet.h>

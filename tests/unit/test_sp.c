@@ -1,8 +1,8 @@
 /* Tests our implementation of nanomsg's protocol. The other end is a real nanomsg socket as in the first release, a
  * program with another protocol, or a peer that does not read. */
 #include "proto/base/number.h"
-#include "replica/net/sp.h"
-#include "replica/os/descriptors.h"
+#include "proto/net/sp.h"
+#include "proto/os/descriptors.h"
 #include "tests/support/loop.h"
 
 #include <errno.h>

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "replica/os/process_memory.h"
+#include "proto/os/process_memory.h"
 #include "replica/state/tree_limit.h"
 #include "tests/support/state_client.h"
 

@@ -7,7 +7,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/codec.h"
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 
 enum {
     LOOK_MS = 50,    /* The silence is measured in such steps. */

@@ -9,7 +9,7 @@
 #include <poll.h>
 
 #include "proto/message.h"
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 enum {
     PROBE_SILENCE_MS = 1400,            /* Only the time in which this process runs counts. */

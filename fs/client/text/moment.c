@@ -6,7 +6,7 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/quantity.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 #define NS_PER_S INT64_C(1000000000)
 

@@ -7,8 +7,8 @@
 
 #include "fs/mount/base/notifier.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
-#include "replica/os/signals.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
 
 struct name {
     uint64_t parent;

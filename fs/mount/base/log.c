@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "proto/base/text.h"
-#include "replica/os/log_queue.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/log_queue.h"
+#include "proto/os/stderr_line.h"
 
 static _Atomic bool syslogging;
 

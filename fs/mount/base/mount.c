@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "fs/mount/base/log.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 struct mount *mount_of(fuse_req_t req)
 {

@@ -9,8 +9,8 @@
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/notifier.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
-#include "replica/os/signals.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
 
 /* An inode has at most one of these. */
 struct drop {

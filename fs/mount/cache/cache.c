@@ -30,7 +30,7 @@
 #include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/versions/version_settle.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* No name in a directory is cached for this long after a local change of names there: the next change by another host
  * would find the kernel holding the directory's lock. */

@@ -7,7 +7,7 @@
 #include "fs/mount/cache/inode_internal.h"
 #include "fs/mount/written/written.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* Returns NULL if the inode has no state. The caller holds the lock. */
 static struct inode *find_with_state(struct inodes *inodes, uint64_t id)

@@ -7,7 +7,7 @@
 
 #include "fs/mount/cache/inode_internal.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* Removes the thread's record and all that have ended. Returns whether the thread had one that was still valid. */
 static bool take_finder(struct inode *inode, pid_t tid)

@@ -5,7 +5,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     WALK_PAUSE_MS = 1000, /* A walk or a batch has ended if it pauses for so long. */

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/os/mountinfo.h"
+#include "proto/os/mountinfo.h"
 
 struct mount;
 

@@ -12,7 +12,7 @@
 #include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */

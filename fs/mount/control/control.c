@@ -24,7 +24,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/quantity.h"
 #include "proto/base/text.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 static const struct {
     mode_t mode;

@@ -8,7 +8,7 @@
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     SLOTS = 256,       /* templates remembered at once; the oldest goes first */

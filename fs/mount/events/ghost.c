@@ -8,7 +8,7 @@
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/versions/versions.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 static bool kernel_knows(struct mount *mount, uint64_t id)
 {

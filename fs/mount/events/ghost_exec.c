@@ -7,7 +7,7 @@
 
 #include "fs/mount/base/request_id.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     OPEN_FOR_EXEC = 0x20, /* the kernel's __FMODE_EXEC, in the flags of OPEN and RELEASE */

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "proto/base/memory.h"
-#include "replica/os/mountinfo.h"
+#include "proto/os/mountinfo.h"
 
 /* How long the mount may outlive its last copy in another namespace. */
 enum { LOOK_MS = 200 };

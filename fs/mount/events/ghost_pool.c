@@ -18,8 +18,8 @@
 #include "fs/mount/versions/version_settle.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
-#include "replica/os/signals.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
 
 /* While the kernel has overdue names, a ghost would meet them. It looks again after this time. */
 enum { OVERDUE_LOOK_MS = 5 };

@@ -10,7 +10,7 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/versions/versions.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { NAME_BYTES = 24 };
 

@@ -5,7 +5,7 @@
  * hold those locks. */
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_thread.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     WAIT_MS = 20,   /* A lookup waits no longer for a ghost. */

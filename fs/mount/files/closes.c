@@ -8,7 +8,7 @@
 #include "fs/mount/base/mount.h"
 #include "fs/mount/files/writeback.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum closes_state {
     CLOSES_IDLE,  /* No report is held, and the alarm is not set. */

@@ -9,7 +9,7 @@
 #include "fs/mount/files/file.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/state/base/hash.h"
 
 enum {

@@ -10,7 +10,7 @@
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/state/base/time_math.h"
 
 struct files {

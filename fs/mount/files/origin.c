@@ -6,7 +6,7 @@
 
 #include "fs/mount/base/handover.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 struct origins {
     pthread_mutex_t lock; /* It may be taken under any other. */

@@ -7,7 +7,7 @@
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     MOVES = 4096,    /* Znodes share these slots, and the latest move wins. */

@@ -7,8 +7,8 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
-#include "replica/os/signals.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
 
 struct writeback {
     void (*commit)(struct mount *mount, bool stopping);

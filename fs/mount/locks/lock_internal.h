@@ -27,7 +27,7 @@
 #include <uthash.h>
 
 #include "fs/mount/locks/lock.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* The processes to fence if a lock is lost, as keys of holder.h. */
 struct lock_holders {

@@ -14,7 +14,7 @@
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/state/base/hash.h"
 
 enum { LOST_NAMES = 1024 }; /* Names share these slots, and the latest wins. */

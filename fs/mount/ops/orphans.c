@@ -9,7 +9,7 @@
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/ops.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* After a reconnect or under a new worker, the view can show a file shortly before its create is answered. */
 enum { SWEEP_MS = 500 };

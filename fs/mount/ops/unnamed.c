@@ -19,7 +19,7 @@
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/author.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* --- open(O_TMPFILE) --- */
 

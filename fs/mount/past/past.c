@@ -11,7 +11,7 @@
 #include "fs/mount/past/past_table.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     REASONS = 10,     /* The log gets a burst of this many lines. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "fs/client/text/moment.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 struct past *pasts_find_number(struct pasts *pasts, uint64_t number)
 {

@@ -8,7 +8,7 @@
 
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     RECENT_CALLERS = 32,

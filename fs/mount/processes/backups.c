@@ -6,7 +6,7 @@
 
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 struct backup {
     uint64_t id, directory; /* `id` is 0 in a free slot. */

@@ -7,7 +7,7 @@
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/processes/unseen.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     RECENT_THREADS = 256,

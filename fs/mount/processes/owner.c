@@ -15,7 +15,7 @@
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { RETRY_MS = 50 };
 

@@ -17,8 +17,8 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/little_endian.h"
-#include "replica/os/clock.h"
-#include "replica/os/mountinfo.h"
+#include "proto/os/clock.h"
+#include "proto/os/mountinfo.h"
 
 static bool has_own_proc;
 

@@ -27,7 +27,7 @@
 #include "fs/mount/ops/versions/version_ops.h"
 #include "fs/mount/session/root_mount.h"
 #include "fs/mount/session/start.h"
-#include "replica/os/mountinfo.h"
+#include "proto/os/mountinfo.h"
 
 enum {
     /* libfuse 3.14 knows only the first 32 flags. An older kernel ignores these two. */

@@ -13,7 +13,7 @@
 #include "fs/mount/processes/record.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     EMBEDDED_START_MS = 60000,

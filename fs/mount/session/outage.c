@@ -2,7 +2,7 @@
 
 #include "fs/client/text/status_text.h"
 #include "fs/mount/base/log.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     ASK_EVERY_MS = 1500, /* This exceeds the timeout of a status request, so only one is in flight. */

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "proto/base/limits.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* A request that follows a reply at once earns 1 credit. A late one costs more, because a whole BUSY_POLL_POLL_US of
  * polling was wasted on it. The few requests of a ghost between those of a busy program must not end the polling. */

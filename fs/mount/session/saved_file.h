@@ -12,7 +12,7 @@
 #ifndef PACT_SAVED_FILE_H
 #define PACT_SAVED_FILE_H
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 #include "replica/state/view.h"
 
 struct saved_file;

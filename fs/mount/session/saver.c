@@ -4,8 +4,8 @@
 #include "fs/mount/session/saved_view.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
-#include "replica/os/signals.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
 
 enum {
     SAVE_EVERY_MS = 1000,

@@ -56,7 +56,7 @@
 #include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     FUSE_THREADS = 4,

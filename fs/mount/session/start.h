@@ -4,7 +4,7 @@
 
 #include <sys/stat.h>
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 struct mount;
 

@@ -25,7 +25,7 @@
 #include "fs/mount/session/serving.h"
 #include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 static void drop_changed_pages(struct mount *mount, const struct changes *changes)
 {

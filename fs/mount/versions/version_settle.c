@@ -20,7 +20,7 @@
 #include "fs/mount/versions/version_table.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     SETTLE_MS = 2000, /* The longest wait for an invalidation. */

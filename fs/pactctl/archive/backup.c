@@ -12,8 +12,8 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
+#include "proto/os/clock.h"
 #include "replica/backup/backup.h"
-#include "replica/os/clock.h"
 
 enum { TEXT_BYTES = 256 };
 

@@ -7,7 +7,7 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
-#include "replica/os/replace_file.h"
+#include "proto/os/replace_file.h"
 
 #define LAST_SUCCESS "pactfs_backup_last_success_timestamp_seconds"
 

@@ -12,7 +12,7 @@
 #include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 enum {
     TEXT_BYTES = 8192,

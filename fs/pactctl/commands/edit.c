@@ -11,7 +11,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 struct text {
     char *at;

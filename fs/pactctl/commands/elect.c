@@ -9,7 +9,7 @@
 #include "fs/pactctl/commands/locked_run.h"
 #include "fs/pactctl/tool/ask.h"
 #include "proto/base/memory.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 struct election {
     struct locked_run locked;

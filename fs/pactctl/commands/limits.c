@@ -8,7 +8,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/quantity.h"
 #include "proto/codec.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/state/tree_limit.h"
 
 enum { AGAIN_MS = 20 };

@@ -9,8 +9,8 @@
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/quantity.h"
-#include "replica/os/clock.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/clock.h"
+#include "proto/os/stderr_line.h"
 
 struct lock_call {
     struct locked_run locked;

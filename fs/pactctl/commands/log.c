@@ -9,7 +9,7 @@
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
-#include "replica/os/signals.h"
+#include "proto/os/signals.h"
 
 struct listing {
     struct tool *tool;

@@ -10,7 +10,7 @@
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "replica/state/base/membership.h"
 
 enum {

@@ -7,7 +7,7 @@
 
 #include "fs/pactctl/commands/watch_run.h"
 #include "proto/base/memory.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 struct watch_run {
     struct runner runner;

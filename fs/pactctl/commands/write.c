@@ -10,7 +10,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/text.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 char *read_input(FILE *file, size_t most, size_t *len)
 {

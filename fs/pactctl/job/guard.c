@@ -11,7 +11,7 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { RENEW_MS = 200 };
 

@@ -14,8 +14,8 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
-#include "replica/os/mountinfo.h"
+#include "proto/os/clock.h"
+#include "proto/os/mountinfo.h"
 
 enum { RETRY_MS = 100 };
 

@@ -12,8 +12,8 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
+#include "proto/os/clock.h"
 #include "replica/backup/restored.h"
-#include "replica/os/clock.h"
 
 #define LOCK    "lock"
 #define META    "meta"

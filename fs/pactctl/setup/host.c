@@ -4,7 +4,7 @@
 
 #include "fs/client/server_file.h"
 #include "proto/base/memory.h"
-#include "replica/os/signals.h"
+#include "proto/os/signals.h"
 
 #define REPLICA_UNIT "pactd.service"
 #define MOUNT_UNIT   "pactfs@mnt-pact.service"

@@ -11,7 +11,7 @@
 #include "fs/pactctl/tool/credentials.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/quantity.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* A mount that has just been told of its new key needs a moment to come again. */
 enum { SWITCH_MS = 2000, SWITCH_LOOK_MS = 50 };

@@ -5,7 +5,7 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
-#include "replica/os/replace_file.h"
+#include "proto/os/replace_file.h"
 #include "replica/state/base/hash.h"
 
 /* --- talking to the cluster --- */

@@ -8,7 +8,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* The lists are read first, because a host that revokes itself can ask nothing afterwards. */
 struct access_lists {

@@ -8,7 +8,7 @@
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { FIRST_ID = 1, LEADER_MS = 30000, RETRY_MS = 50 };
 

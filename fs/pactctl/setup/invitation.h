@@ -7,7 +7,7 @@
 #ifndef PACT_INVITATION_H
 #define PACT_INVITATION_H
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 enum {
     INVITATION_KEY_BYTES = KEY_FILE_BYTES,                   /* including the NUL */

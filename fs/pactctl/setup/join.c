@@ -18,7 +18,7 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
-#include "replica/net/port.h"
+#include "proto/net/port.h"
 
 struct join {
     struct host host;

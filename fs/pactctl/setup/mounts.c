@@ -11,7 +11,7 @@
 
 #include "fs/pactctl/setup/place.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 #define REMOUNT_UNIT  "pactfs-remount.service"
 #define ENABLED_UNITS "/etc/systemd/system/*.wants/pactfs@*.service"

@@ -8,7 +8,7 @@
 #include "fs/client/servers.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 
 enum { DEFAULT_PEER_PORT = 7281, DEFAULT_CLIENT_PORT = 7181 };
 

@@ -8,7 +8,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "replica/os/config.h"
+#include "proto/os/config.h"
 
 #define DEFAULT_DATA    "/var/lib/pactfs"
 #define LISTEN_ANYWHERE "listen = 0.0.0.0"

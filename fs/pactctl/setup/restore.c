@@ -18,9 +18,9 @@
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
+#include "proto/os/clock.h"
 #include "replica/backup/backup.h"
 #include "replica/backup/restored.h"
-#include "replica/os/clock.h"
 
 #define COPY "restore.tmp"
 

@@ -10,7 +10,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { SYSTEMCTL_MS = 120000, POLL_MS = 50, OUTPUT_BYTES = 512 };
 

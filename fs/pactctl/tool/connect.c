@@ -13,8 +13,8 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "replica/net/embedded_files.h"
-#include "replica/os/descriptors.h"
+#include "proto/net/embedded_files.h"
+#include "proto/os/descriptors.h"
 
 int tool_find(struct tool *tool)
 {

@@ -2,7 +2,7 @@
 
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 int credentials_ask(struct tool *tool, enum query_kind kind, const char *what, struct reply *reply)
 {

@@ -8,8 +8,8 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "replica/net/port.h"
-#include "replica/os/config.h"
+#include "proto/net/port.h"
+#include "proto/os/config.h"
 #include "replica/state/base/membership.h"
 
 #define FILE_PREFIX "file:/" /* The servers are in the file whose path begins at the slash. */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "fs/pactctl/tool/pactctl.h"
-#include "replica/os/stderr_line.h"
+#include "proto/os/stderr_line.h"
 
 int fail(const char *format, ...)
 {

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/tool/pactctl.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum { SHOW_EVERY_MS = 100 };
 

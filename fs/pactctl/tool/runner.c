@@ -17,8 +17,8 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
-#include "replica/os/signals.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
 
 enum { KILL_AFTER_MS = 1000, KILL_AGAIN_MS = 10 };
 

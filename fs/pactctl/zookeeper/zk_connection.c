@@ -9,7 +9,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 
 enum {
     TIMEOUT_MS = 30000,       /* The timeout of the session, and of each answer. */

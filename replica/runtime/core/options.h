@@ -2,7 +2,7 @@
 #ifndef PACT_REPLICA_OPTIONS_H
 #define PACT_REPLICA_OPTIONS_H
 
-#include "replica/net/link/link.h"
+#include "proto/net/link/link.h"
 
 struct replica_member {
     uint32_t id;

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "replica/os/priority.h"
+#include "proto/os/priority.h"
 #include "replica/runtime/core/clocks.h"
 #include "replica/state/base/time_math.h"
 

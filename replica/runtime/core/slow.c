@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "proto/base/limits.h"
-#include "replica/os/report.h"
+#include "proto/os/report.h"
 
 enum { TOLD_MS = 10000 }; /* the least time between two log lines */
 

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "replica/os/priority.h"
+#include "proto/os/priority.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/report_applied.h"

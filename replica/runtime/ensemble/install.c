@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "proto/base/number.h"
-#include "replica/os/priority.h"
+#include "proto/os/priority.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/leader/members.h"

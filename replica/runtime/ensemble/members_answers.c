@@ -1,10 +1,10 @@
 /* Collects what the peers answer. A greeting comes over a link. An introduction is the same message without a link
- * (replica/net/introduction.h), and may be an old one that was repeated. So an introduction can only cause a link or
+ * (proto/net/introduction.h), and may be an old one that was repeated. So an introduction can only cause a link or
  * hold a step back, and only a greeting can end this replica. */
 #include <assert.h>
 #include <string.h>
 
-#include "replica/net/introduction.h"
+#include "proto/net/introduction.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/leader/members_internal.h"
 

@@ -8,7 +8,7 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/net/introduction.h"
+#include "proto/net/introduction.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"

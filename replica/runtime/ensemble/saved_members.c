@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "proto/base/memory.h"
-#include "replica/os/replace_file.h"
+#include "proto/os/replace_file.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members_internal.h"
 

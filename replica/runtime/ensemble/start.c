@@ -8,7 +8,7 @@
 #include <sodium.h>
 
 #include "proto/base/memory.h"
-#include "replica/os/priority.h"
+#include "proto/os/priority.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/history/audit_keep.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
-#include "replica/os/process_memory.h"
+#include "proto/os/process_memory.h"
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/history/audit_keep.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 #include "replica/runtime/http/metrics.h"
 #include "replica/runtime/http/page.h"
 

@@ -2,7 +2,7 @@
 
 #include <sys/statvfs.h>
 
-#include "replica/os/memory_watch.h"
+#include "proto/os/memory_watch.h"
 
 struct usage usage_of(const struct replica *replica)
 {

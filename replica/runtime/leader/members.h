@@ -36,7 +36,7 @@ bool members_have_port(const struct replica *replica);
 void members_greeting(const struct replica *replica, struct peer_hello *hello);
 /* Takes note of a peer's greeting. Returns false if the greeting must not be answered, because the replica ends. */
 bool members_greeted(struct replica *replica, struct member *member, const struct peer_hello *hello);
-/* Takes an introduction (replica/net/introduction.h). `arg` is the replica. */
+/* Takes an introduction (proto/net/introduction.h). `arg` is the replica. */
 void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len);
 /* Takes note of frames from a replica that is no member here. */
 void members_knocked(struct replica *replica, uint32_t id);

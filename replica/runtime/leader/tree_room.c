@@ -4,7 +4,7 @@
 
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
-#include "replica/os/memory_watch.h"
+#include "proto/os/memory_watch.h"
 #include "replica/runtime/core/pipeline.h"
 
 enum {

@@ -7,7 +7,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/descriptors.h"
+#include "proto/os/descriptors.h"
 #include "replica/state/access/share.h"
 #include "replica/state/principal.h"
 

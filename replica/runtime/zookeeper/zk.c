@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
-#include "replica/net/address.h"
+#include "proto/net/address.h"
 #include "replica/runtime/core/options.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/leader_query.h"

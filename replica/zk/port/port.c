@@ -10,7 +10,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/os/descriptors.h"
+#include "proto/os/descriptors.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"

@@ -12,7 +12,7 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/os/descriptors.h"
+#include "proto/os/descriptors.h"
 #include "replica/zk/port/port_internal.h"
 
 enum { KEEP_ALIVE_S = 60, TELL_FULL_MS = 60000 };

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A replica that finds no local port for its connections stays up, and joins when there are ports again. The test also
-# shows that the linker has left nanomsg's guard (replica/net/nanomsg_guard.h) in the real program.
+# shows that the linker has left nanomsg's guard (proto/net/nanomsg_guard.h) in the real program.
 [[ ${NO_FREE_PORT_INSIDE:-} ]] || NO_FREE_PORT_INSIDE=1 exec unshare --net bash "$0"
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -3,7 +3,7 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "tests/sim/files/host.h"
 
 /* --- tasks --- */

@@ -8,7 +8,7 @@
 
 #include "fs/mount/written/request.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/files/files.h"
 

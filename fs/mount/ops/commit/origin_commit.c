@@ -15,7 +15,7 @@
 #include "fs/mount/ops/common/inherit.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 struct first_commit {
     struct call *call;

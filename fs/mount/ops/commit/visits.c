@@ -6,7 +6,7 @@
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 /* The kernel reports only the first signal, so a caller that has survived one is looked at again after this time. */
 enum { SIGNAL_POLL_MS = 50 };

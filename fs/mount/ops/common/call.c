@@ -12,7 +12,7 @@
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result))
 {

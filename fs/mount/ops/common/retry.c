@@ -2,7 +2,7 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/cache/inode_path.h"
-#include "replica/os/clock.h"
+#include "proto/os/clock.h"
 
 enum {
     RETRY_MS = 2000, /* The kernel repeats a call as soon as its thread runs. */

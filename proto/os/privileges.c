@@ -1,0 +1,123 @@
+#include "proto/os/privileges.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <seccomp.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* Each capability is a bit of the first word, or of the second. */
+static unsigned word_bit(int capability, unsigned word)
+{
+    return (unsigned)capability / 32 == word ? 1u << capability % 32 : 0;
+}
+
+void privileges_shed(void)
+{
+    static const int kept[] = {CAP_DAC_OVERRIDE, CAP_NET_BIND_SERVICE, CAP_SYS_NICE, CAP_SYS_RESOURCE};
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+    if (syscall(SYS_capget, &header, data) != 0)
+        return;
+    for (unsigned word = 0; word < _LINUX_CAPABILITY_U32S_3; word++) {
+        unsigned mask = 0;
+        for (unsigned i = 0; i < sizeof kept / sizeof kept[0]; i++)
+            mask |= word_bit(kept[i], word);
+        data[word].effective &= mask;
+        data[word].permitted &= mask;
+        data[word].inheritable = 0;
+    }
+    syscall(SYS_capset, &header, data);
+}
+
+#if defined(__has_feature)
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer) || __has_feature(memory_sanitizer)
+#define SANITIZED
+#endif
+#elif defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define SANITIZED
+#endif
+#ifdef SANITIZED
+static const bool sanitized = true;
+#else
+static const bool sanitized = false;
+#endif
+
+/* This is a deny list and not an allow list, because a later C library may need calls that are unknown today. */
+static const int forbidden[] = {
+    SCMP_SYS(execve),
+    SCMP_SYS(execveat),
+    SCMP_SYS(ptrace),
+    SCMP_SYS(process_vm_readv),
+    SCMP_SYS(process_vm_writev),
+    SCMP_SYS(mount),
+    SCMP_SYS(umount),
+    SCMP_SYS(umount2),
+    SCMP_SYS(pivot_root),
+    SCMP_SYS(chroot),
+    SCMP_SYS(open_tree),
+    SCMP_SYS(move_mount),
+    SCMP_SYS(fsopen),
+    SCMP_SYS(fsmount),
+    SCMP_SYS(fsconfig),
+    SCMP_SYS(fspick),
+    SCMP_SYS(mount_setattr),
+    SCMP_SYS(setns),
+    SCMP_SYS(unshare),
+    SCMP_SYS(kexec_load),
+    SCMP_SYS(kexec_file_load),
+    SCMP_SYS(init_module),
+    SCMP_SYS(finit_module),
+    SCMP_SYS(delete_module),
+    SCMP_SYS(bpf),
+    SCMP_SYS(perf_event_open),
+    SCMP_SYS(userfaultfd),
+    SCMP_SYS(add_key),
+    SCMP_SYS(request_key),
+    SCMP_SYS(keyctl),
+    SCMP_SYS(reboot),
+    SCMP_SYS(swapon),
+    SCMP_SYS(swapoff),
+    SCMP_SYS(acct),
+    SCMP_SYS(settimeofday),
+    SCMP_SYS(clock_settime),
+    SCMP_SYS(clock_settime64),
+    SCMP_SYS(adjtimex),
+    SCMP_SYS(clock_adjtime),
+    SCMP_SYS(clock_adjtime64),
+    SCMP_SYS(sethostname),
+    SCMP_SYS(setdomainname),
+    SCMP_SYS(open_by_handle_at),
+};
+
+void privileges_forbid(void)
+{
+    /* At this level libseccomp uses prctl. systemd before 254 kills a unit of @system-service that calls seccomp. */
+    seccomp_api_set(1);
+    scmp_filter_ctx filter = sanitized ? NULL : seccomp_init(SCMP_ACT_ALLOW);
+    if (filter == NULL)
+        return;
+    /* The calls of another ABI have other numbers, so all of them are refused. */
+    seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_ERRNO(EPERM));
+    for (size_t i = 0; i < sizeof forbidden / sizeof forbidden[0]; i++)
+        seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), forbidden[i], 0);
+    seccomp_load(filter); /* A kernel without seccomp leaves the process as it is. */
+    seccomp_release(filter);
+}
+
+void privileges_leave_memory_out(void)
+{
+    int fd = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    if (write(fd, "0", 1) != 1) {
+        /* On an old kernel, core dumps stay as they are. */
+    }
+    close(fd);
+}
