@@ -27,7 +27,7 @@
 #define SEQUENCE_DIGITS         10u
 #define LIMIT_SEQUENCE          9999999999ull /* ten digits; the next sequential create is refused */
 
-/* A znode's versions and times (replica/state/node/times.h). */
+/* A znode's versions and times (replica/state/times.h). */
 #define LIMIT_REWRITES      0xfffffu  /* after this value, node_stat.rewrites begins again at 0 */
 #define LIMIT_TIME_AGE_MS   86400000u /* a writer's time may be this much before the date of its entry */
 #define LIMIT_TIME_AHEAD_MS 60000u    /* a writer's time may be this much after the date of its entry */

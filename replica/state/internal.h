@@ -26,10 +26,10 @@
 #include "replica/state/base/table.h"
 #include "replica/state/base/treap.h"
 #include "replica/state/credential/table.h"
-#include "replica/state/node/node.h"
-#include "replica/state/node/times.h"
+#include "replica/state/node.h"
 #include "replica/state/principal.h"
 #include "replica/state/state.h"
+#include "replica/state/times.h"
 #include "replica/state/tree_limit.h"
 #include "replica/state/view.h"
 

@@ -16,9 +16,9 @@
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
 #include "proto/request.h"
+#include "replica/state/attributes.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/base/data.h"
-#include "replica/state/node/attributes.h"
 
 /* The versions of the rules that this code can apply; proto/README.md says what each one adds. A state begins at
  * STATE_VERSION_MIN, and OP_SET_STATE_VERSION raises the version. That request fails with BAD_FORMAT above
@@ -274,7 +274,7 @@ bool state_knows(const struct state *state, const struct request *request);
 bool node_xattr(const struct node *node, struct bytes name, struct bytes *value); /* borrowed */
 /* The index-th xattr; false past the last. */
 bool node_xattr_at(const struct node *node, size_t index, struct bytes *name, struct bytes *value);
-/* All of them, packed and borrowed. The functions of node/attributes.h read that, or a copy of it. */
+/* All of them, packed and borrowed. The functions of attributes.h read that, or a copy of it. */
 struct bytes node_xattrs(const struct node *node);
 
 /* --- znodes of any kind (op_create.any_kind) ---

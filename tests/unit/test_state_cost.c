@@ -1,4 +1,4 @@
-/* What a tree counts for (replica/state/node/node_cost.c) against the resident memory that it takes, for several shapes
+/* What a tree counts for (replica/state/node_cost.c) against the resident memory that it takes, for several shapes
  * of tree. Each shape is built in a process of its own. Under a sanitizer nothing is measured. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "replica/state/node/node.h"
+#include "replica/state/node.h"
 #include "replica/state/tree_limit.h"
 #include "replica/view/subscriptions.h"
 #include "tests/support/state_story.h"

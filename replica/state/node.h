@@ -4,12 +4,12 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
+#include "replica/state/attributes.h"
 #include "replica/state/base/blob.h"
 #include "replica/state/base/data.h"
 #include "replica/state/base/hook.h"
 #include "replica/state/base/table.h"
 #include "replica/state/base/treap.h"
-#include "replica/state/node/attributes.h"
 
 /* --- a znode: 152 bytes --- */
 

@@ -12,7 +12,7 @@
 #ifndef PACT_TIMES_H
 #define PACT_TIMES_H
 
-#include "replica/state/node/node.h"
+#include "replica/state/node.h"
 
 /* The entry that makes the change. */
 struct entry_date {

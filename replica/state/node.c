@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
-#include "replica/state/node/node.h"
+#include "replica/state/node.h"
 
 struct node *node_new(uint64_t id, unsigned kind)
 {

@@ -1,4 +1,4 @@
-#include "replica/state/node/times.h"
+#include "replica/state/times.h"
 
 #include "replica/state/base/time_math.h"
 

@@ -7,7 +7,7 @@
  * A hole in a file counts as data, and an ACL list counts for each znode that has it. The tree shares both, but a
  * replica that loads a snapshot needs the memory all the same. The index of an ACL list (acl_index.h) is not counted;
  * it takes 4 bytes for each item. */
-#include "replica/state/node/node.h"
+#include "replica/state/node.h"
 
 enum {
     NODE_BYTES = 152,

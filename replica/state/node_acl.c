@@ -1,6 +1,6 @@
 /* node_acl.c - stores the ACL list of a znode. */
 #include "replica/state/base/acl_index.h"
-#include "replica/state/node/node.h"
+#include "replica/state/node.h"
 
 /* The length includes the NUL. */
 static const struct bytes open_list = {"\037world:anyone", sizeof "\037world:anyone"};

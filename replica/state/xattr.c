@@ -3,7 +3,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/base/wire.h"
-#include "replica/state/node/node.h"
+#include "replica/state/node.h"
 
 enum { FRAME_BYTES = 5 };
 
