@@ -7,7 +7,7 @@
 #define PACT_PEER_H
 
 #include "proto/message.h"
-#include "replica/zab/zab.h"
+#include "proto/zab_message.h"
 
 enum { REPLICA_IDENTITY_BYTES = 16 };
 /* A PEER_STATUS of so many zeros only loads the link. A follower sends it back, and earlier releases ignore it. */

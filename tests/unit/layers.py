@@ -30,7 +30,7 @@ def may_include(path, header):
         return False
     if header in PLAIN_HEADERS and not path.startswith(('proto/base/', 'replica/zab/')):
         return True
-    if header == 'replica/zab/zab.h' and folder_of(path) == 'proto':  # The messages between replicas carry Zab's.
+    if header == 'proto/zab_message.h' and folder_of(path) == 'replica/zab':
         return True
     return folder_of(header) in USABLE[folder_of(path)]
 
