@@ -14,6 +14,7 @@
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/apply/split.h"
 
 /* --- opening --- */

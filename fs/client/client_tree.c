@@ -2,6 +2,7 @@
 #include "fs/client/client_internal.h"
 
 #include "proto/os/clock.h"
+#include "replica/state/load/loader.h"
 
 void client_broken(struct client *client, int code)
 {

@@ -8,6 +8,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/changes.h"
 #include "replica/view/subscriptions.h"
 
 /* A step of at least this size that reports no change is taken to be part of a directory listing. */

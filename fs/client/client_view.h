@@ -8,6 +8,7 @@
 #include "fs/client/keep.h"
 #include "fs/client/missed.h"
 #include "replica/view/leaving.h"
+#include "replica/view/view_read.h"
 
 /* A caller that waits for the answer to a subscribe request. */
 struct subscribe_wait {

@@ -8,6 +8,7 @@
 
 #include "fs/client/client_internal.h"
 #include "proto/os/clock.h"
+#include "replica/state/load/loader.h"
 
 enum {
     SERVER_QUIET_MS = 2500, /* After this much silence the next replica is tried. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/view/view_read.h"
 
 struct keep {
     char *path;

@@ -4,6 +4,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/changes.h"
 
 void missed_free(struct missed *missed)
 {

@@ -4,6 +4,7 @@
 #define PACT_MISSED_H
 
 #include "replica/state/view.h"
+#include "replica/view/view_read.h"
 
 /* Begins as {0}. */
 struct missed {

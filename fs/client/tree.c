@@ -1,5 +1,8 @@
 #include "fs/client/tree.h"
 
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
+
 void tree_open(struct tree *tree)
 {
     pthread_rwlockattr_t attributes;

@@ -1,5 +1,7 @@
 /* completion: prints a script with which a shell completes pactctl's commands and the tree's paths. Names of znodes are
  * untrusted, so the scripts never let the shell evaluate them. */
+#include "fs/pactctl/completion.h"
+
 #include <stdio.h>
 #include <string.h>
 

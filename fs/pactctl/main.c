@@ -5,6 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/pactctl/apply/apply.h"
+#include "fs/pactctl/archive/archive.h"
+#include "fs/pactctl/commands/commands.h"
+#include "fs/pactctl/completion.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/os/descriptors.h"

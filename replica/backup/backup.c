@@ -6,6 +6,7 @@
 
 #include "replica/state/base/hash.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/load/loader.h"
 
 enum {
     MAGIC_BYTES = 8,

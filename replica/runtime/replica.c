@@ -20,12 +20,16 @@
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/key_file.h"
+#include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/ensemble/saved_members.h"
+#include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/history/audit_follow.h"
 #include "replica/runtime/history/audit_keep.h"
+#include "replica/runtime/history/checkpoint.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
 #include "replica/runtime/http/http.h"
+#include "replica/runtime/leader/due.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/tree_room.h"
@@ -33,6 +37,7 @@
 #include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/runtime/zookeeper/zk.h"
+#include "replica/state/apply/changes.h"
 
 /* --- the loop --- */
 

@@ -223,14 +223,6 @@ void expiry_forget(struct state *state, struct node *node);
 /* Moves the deadlines of all TTLs. The journal must be empty. */
 void expiry_postpone(struct state *state, int64_t by_ns);
 
-/* --- quota.c --- */
-
-/* Whether a directory and those above it, up to but not including `stop` (NULL: all), allow this growth. */
-int quota_check(struct state *state, const struct node *directory, const struct node *stop, int64_t bytes,
-                int64_t nodes);
-/* Whether a directory has more than a quota would allow. */
-bool quota_below_use(const struct node *directory, const struct op_set_quota *quota);
-
 /* --- tree_limit.c --- */
 
 /* Judges the entry in the journal: ERR_OK, or ERR_TREE_FULL if it grows the tree too far. */
@@ -300,55 +292,6 @@ void draft_free(struct draft *draft); /* NULL is allowed */
 enum { DRAFT_RECORD_BYTES = 28 };
 size_t draft_record(const struct session *session, uint8_t to[DRAFT_RECORD_BYTES]);
 
-/* --- member.c --- */
-
-struct member_info *member_find(struct state *state, uint32_t id);
-/* Adds one whose id is not there yet, in its place. False: there are LIMIT_REPLICAS already. */
-bool member_add(struct state *state, const struct member_info *member);
-
-/* --- principal.c --- */
-
-const struct principal_info *principal_find(const struct state *state, uint64_t id);
-/* Adds it in its place, or replaces that of the same id. False: there are too many. */
-bool principal_put(struct state *state, const struct principal_info *info);
-void principal_drop(struct state *state, uint64_t id); /* The principal must exist. */
-/* Returns the initial record of a built-in principal. */
-struct principal_info principal_built_in(uint64_t id);
-
-/* --- grant.c: what a principal's grants allow; a `who` may be one that was revoked: it has none --- */
-
-/* Whether any of `perms` is allowed, by grants and modes. `ancestry` is as in struct actor. */
-bool grant_allows(const struct principal_info *who, const struct node *node, unsigned perms, struct ancestry *ancestry);
-/* Whether a znode stands in a granted directory, or is one, by any of its names; its own mode is not asked. */
-const struct node *grant_above(const struct principal_info *who, const struct node *node, bool write,
-                               struct ancestry *ancestry);
-bool grant_reaches(const struct principal_info *who, const struct node *node, bool write, struct ancestry *ancestry);
-/* Returns whether any grant allows writing. NULL means full access. */
-bool grant_may_write(const struct principal_info *who);
-/* Returns false for a directory whose mode does not let the principal look up a name. */
-bool grant_may_search(const struct principal_info *who, const struct node *node);
-/* Works like grant_reaches to read, but by this name alone. */
-bool grant_reaches_name(const struct principal_info *who, const struct node *name, struct ancestry *ancestry);
-bool grant_is_whole(const struct principal_info *who);
-/* Of a name in another state: its modes let it be read, and reached from a granted directory or from the root. */
-bool grant_modes_allow(const struct principal_info *who, const struct node *name);
-/* As principal_directory_rights. */
-unsigned grant_directory_rights(const struct principal_info *who, uint64_t id, directory_finder *find, const void *arg);
-/* It may read every znode, whatever the modes say. */
-bool grant_reads_all(const struct principal_info *who);
-/* Whether anybody was granted this directory. */
-bool grant_knows(const struct state *state, uint64_t id);
-/* These three are for a principal that acts as a fixed user. They check the removal of a name from a sticky directory,
- * check a change of owner or group, and make that user the owner of a new znode. */
-bool grant_may_take(const struct principal_info *who, const struct node *name);
-bool grant_may_give(const struct principal_info *who, const struct node *node, const struct op_set_attr *op);
-void grant_own(const struct principal_info *who, struct node *node, const struct node *parent);
-
-/* --- host_user.c --- */
-
-/* Returns whether the user could unlink this name through the mount: by the modes and the sticky bit. */
-bool host_user_may_take(const struct host_user *user, const struct node *name);
-
 /* --- digest.c --- */
 
 uint64_t digest_node(const struct node *node);
@@ -359,26 +302,6 @@ uint64_t digest_all_sessions(const struct state *state);
 uint64_t digest_all_principals(const struct state *state);
 uint64_t digest_lock(const struct lock *lock);
 
-/* --- access.c --- */
-
-/* The sender of a request. */
-struct actor {
-    const struct session *client;        /* a ZooKeeper client's session; NULL: no ACL list applies */
-    const struct principal_info *limits; /* of its principal; NULL: it has full access */
-    bool name_rights;                    /* the state has STATE_VERSION_NAME_RIGHTS */
-    struct ancestry *ancestry;           /* the state's, if the actor sent the entry being applied; else NULL */
-};
-struct actor access_actor(const struct state *state, const struct session *session, uint64_t principal);
-/* Returns whether the actor has any of `perms`. All checks of rights end here. */
-bool access_authorize(const struct actor *actor, const struct node *node, unsigned perms);
-/* Returns whether the actor may use this name of a znode, whatever the znode's other names allow. */
-bool access_authorize_name(const struct actor *actor, const struct node *name);
-/* Returns whether grants and modes let the actor remove this name. The directory's ACL list is not checked. */
-bool access_may_take(const struct actor *actor, const struct node *name);
-/* What change_allows needs of a znode that goes. */
-struct lost_access *access_lose(const struct node *node);
-void access_lost_free(struct lost_access *access); /* NULL is allowed */
-
 /* --- touched.c --- */
 
 enum { VIEW_NODE_BYTES = 280 }; /* about the memory that a view takes for a name, without content */
@@ -388,9 +311,6 @@ void touches_note_nodes(struct state *state);
 void touches_note_close(struct state *state, const struct changes *changes); /* after the journal is committed */
 /* A lock is about to leave the table, or has entered it. */
 void touches_note_lock(struct state *state, const struct lock *lock, bool enters);
-/* view_read.c: puts a znode, or a hard link, into a view; it is the view's then, also after an error. `names`: how
- * many a file has, wherever they are; 0: one. ERR_OK, also if there is no such directory any more, or ERR_CORRUPT. */
-int view_put(struct state *view, struct node *fresh, uint64_t parent_id, uint32_t names);
 /* view_write.c: the record that says so. */
 void view_write_lock(struct view_bytes *to, const struct state *state, const struct lock *lock, bool enters);
 
@@ -400,136 +320,5 @@ void snapshot_save_node(struct state *state, const struct node *before); /* for 
 void snapshot_save_session(struct state *state, const struct session *session);
 void snapshot_save_locks(struct state *state, const struct locked *locked);
 void snapshot_skip_session(struct state *state, const struct session *session); /* it is about to be freed */
-
-/* --- request_check.c --- */
-
-/* As request_check; of a multi, *failed is the index of the malformed operation (else untouched). `max_data` is the
- * most bytes that a znode can have in the state's version. */
-int request_check_all(const struct request *request, uint64_t max_data, uint32_t *failed);
-bool request_fits_multi(enum op_kind kind);
-/* Parts of requests that snapshots hold as well: */
-int target_check(struct bytes target); /* of a symlink */
-int host_check(struct bytes host);
-int timeout_check(uint32_t timeout_ms, bool client); /* A ZooKeeper client may have a longer timeout. */
-int set_member_check(const struct op_set_member *op);
-int principal_name_check(struct bytes name);
-int principal_key_check(struct bytes key);
-int command_check(struct bytes command);
-int range_check(enum lock_space space, uint64_t start, uint64_t end);
-
-/* --- changes.c --- */
-
-/* Notes what an operation has led to, for who asked for it; `node` NULL: there is no znode any more. */
-void changes_add_outcome(struct changes *changes, const struct node *node, struct bytes name);
-
-/* --- apply: one function for each operation, between request_types.c and apply_*.c --- */
-
-struct apply {
-    struct state *state;
-    const struct entry *entry;
-    struct result *result;
-    struct changes *changes;      /* may be NULL */
-    int64_t now_ns, before_ns;    /* the date of this entry, and the stamp of the one before */
-    const struct session *client; /* a ZooKeeper client's session; NULL: a mount's, or the replicas' own */
-    struct actor actor;           /* who asks */
-    bool reshapes;                /* znodes of any kind change it to suit the operation: a client's, or OP_RESTORE */
-    struct data *body;            /* of a drafted request; else NULL */
-};
-
-/* Each gives ERR_OK, or an error: then whatever it changed is rolled back by the caller. */
-int apply_request(struct apply *apply, const struct request *request); /* checks any request, and calls its handler */
-int apply_create(struct apply *apply, const struct op_create *op);
-int apply_create_as(struct apply *apply, const struct op_create *op, enum node_kind kind);
-int apply_delete(struct apply *apply, const struct op_delete *op);
-int apply_write(struct apply *apply, const struct op_write *op);
-int apply_set_attr(struct apply *apply, const struct op_set_attr *op);
-int apply_rename(struct apply *apply, const struct op_rename *op);
-int apply_set_xattr(struct apply *apply, const struct op_xattr *op);
-int apply_remove_xattr(struct apply *apply, const struct op_xattr *op);
-int apply_set_policy(struct apply *apply, const struct op_set_policy *op);
-int apply_set_quota(struct apply *apply, const struct op_set_quota *op);
-int apply_check(struct apply *apply, const struct op_check *op);
-int apply_link(struct apply *apply, const struct op_link *op);
-int apply_set_acl(struct apply *apply, const struct op_set_acl *op);
-int apply_restore(struct apply *apply, const struct op_restore *op);
-int apply_create_session(struct apply *apply, const struct op_create_session *op);
-int apply_close_session(struct apply *apply, const struct op_close_session *op);
-int apply_take_session(struct apply *apply, const struct op_take_session *op);
-int apply_add_id(struct apply *apply, const struct op_add_id *op);
-int apply_set_member(struct apply *apply, const struct op_set_member *op);
-int apply_grant(struct apply *apply, const struct op_grant *op);
-int apply_revoke(struct apply *apply, const struct op_revoke *op);
-int apply_rekey(struct apply *apply, const struct op_rekey *op);
-int apply_credential(struct apply *apply, const struct op_credential *op);
-void credential_note_seen(struct apply *apply, uint64_t host_id); /* It does nothing if there is no such host. */
-void credential_note_shared_key(struct apply *apply); /* The host of the entry's session has made a shared key. */
-/* Deletes the hosts and invitations of a principal. The sessions of those hosts go on as if they had a shared key. */
-void credential_end_all(struct state *state, uint64_t principal);
-int apply_set_members(struct apply *apply, const struct op_set_members *op);
-/* ERR_LOCK_WAITS is no error: it stands. */
-int apply_lock(struct apply *apply, const struct op_lock *op);
-int apply_unlock(struct apply *apply, const struct op_unlock *op);
-
-/* apply_draft.c */
-int apply_draft(struct apply *apply, const struct op_draft *op);
-/* Replaces the session's draft by one that is refused with `code`. */
-void apply_refuse_draft(struct apply *apply, uint32_t size, int code);
-/* Ends a session's draft, unless the entry continues or uses the draft, or stands beside it. */
-void apply_drop_draft(struct apply *apply, struct session *session);
-/* Fills a request with `drafted` in from the draft, ends the draft, and passes the whole request to `handle`. */
-typedef int request_handler(struct apply *apply, const struct request *request);
-int apply_drafted(struct apply *apply, const struct request *request, request_handler *handle);
-/* These two work like data_new and data_edit, but also accept the body of a drafted request. The second checks the
- * limit of files. */
-struct data *apply_new_data(const struct apply *apply, struct bytes bytes);
-int apply_edits(const struct apply *apply, const struct data *from, const struct op_write *op, struct data **to);
-
-static inline struct entry_date apply_date(const struct apply *apply)
-{
-    const struct state *state = apply->state;
-    return (struct entry_date){state->zxid, apply->now_ns, state->version >= STATE_VERSION_DISTINCT_TIMES};
-}
-
-/* Touches a znode and notes that it itself was changed; or that its children were. */
-void apply_changed(struct apply *apply, struct node *node);
-void apply_children_changed(struct apply *apply, struct node *directory);
-/* Works like apply_children_changed, but leaves cversion, which counts only creations and deletions. */
-void apply_listing_changed(struct apply *apply, struct node *directory);
-/* As tree_find. To clients a mount's file on the way, and an unborn file, is not there: NO_NODE. Who may not know
- * whether there is anything gets ACCESS. */
-struct node *apply_find(struct apply *apply, struct where at, int *code);
-/* ERR_OK, or ERR_ACCESS: who asks may do none of `perms` with the znode. */
-int apply_may(const struct apply *apply, const struct node *node, unsigned perms);
-/* The same of taking this name out of its directory. */
-int apply_may_take(const struct apply *apply, const struct node *name);
-/* The same of all other names of its znode, which `user` must be able to remove as well, unless it is NULL. */
-int apply_may_take_others(const struct apply *apply, const struct node *name, const struct host_user *user);
-/* Whether the operation lets a znode change its kind, and the znode may. */
-bool apply_may_reshape(const struct apply *apply, const struct node *node);
-/* Puts a znode of the other kind in its place, which has all of its stat but the id. NULL: the ids are used up. */
-struct node *apply_reshape(struct apply *apply, struct node *node);
-/* Names the znode in the result. */
-void apply_result_id(struct apply *apply, const struct node *node);
-void apply_result_name(struct apply *apply, const struct node *node);
-void apply_lifetime(struct apply *apply, struct node *node, const struct lifetime *lifetime);
-/* Takes away a name, with its CHANGE_DELETE, and with the last one the znode, which has no children. */
-void apply_unlink(struct apply *apply, struct node *node, bool replaced);
-/* The same of a znode with all its names. */
-void apply_remove(struct apply *apply, struct node *node);
-
-/* The place of a new name. */
-struct place {
-    struct node *parent;
-    struct node *existing; /* what has the name now, or NULL */
-    char name[LIMIT_NAME_BYTES + 1];
-    size_t name_len;
-    bool sequential;
-    uint64_t sequence; /* the parent's counter once the place is taken */
-};
-int apply_find_place(struct apply *apply, struct where at, const struct lifetime *lifetime, struct place *place);
-/* Puts a znode there: counter, links, weights, the parent's stat. */
-void apply_take_place(struct apply *apply, struct node *node, const struct place *place);
-/* Takes a name out of its directory, with its weight. */
-void apply_take_out(struct apply *apply, struct node *node);
 
 #endif

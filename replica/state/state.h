@@ -79,7 +79,7 @@ struct node;
 struct state *state_new(void);
 void state_free(struct state *state); /* NULL is allowed; its cursors have been ended (asserted) */
 
-/* --- apply --- */
+/* --- what an entry leads to (apply/apply.h) --- */
 
 struct result {
     bool none;       /* a gap or a duplicate number: no result at all, the entry changed nothing but zxid and stamp.
@@ -153,35 +153,6 @@ struct changes {
     struct op_outcome *outcomes; /* with for_clients, if the entry was carried out: one for each operation, in order */
     size_t outcome_count, outcome_capacity;
 };
-
-void changes_clear(struct changes *changes); /* frees the names, keeps the room */
-void changes_free(struct changes *changes);
-/* Returns whether the change is about a name or a znode, and not about a session or a lock. */
-bool change_is_of_tree(const struct change *change);
-/* Removes the changes for which `keep` returns false. It may edit the others. */
-void changes_filter(struct changes *changes, bool (*keep)(const void *arg, struct change *change), const void *arg);
-bool changes_have(const struct changes *changes, enum change_kind kind);
-/* Appends a change of a znode, under the name that it is given by; NULL: the caller fills in everything. Returns NULL
- * if `changes` is. */
-struct change *changes_add(struct changes *changes, enum change_kind kind, const struct node *node);
-/* The same for what has no name, such as a session. */
-struct change *changes_add_nameless(struct changes *changes, enum change_kind kind, uint64_t id);
-/* Appends a copy of a change with its names, but without `access`. */
-struct change *changes_add_copy(struct changes *changes, const struct change *change);
-char *changes_name(struct bytes name); /* a copy, for a change */
-
-/* Applies one entry. entry->zxid must be above state_zxid (asserted). Fills *result; appends to *changes if not NULL
- * (cleared first). A refused request is an entry whose result is an error: it changes nothing but zxid, stamp and
- * the session's window. An unusable entry (bad version, name, count …) is such a refusal too: INVALID. */
-void state_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes);
-
-/* Returns whether a session's request would change nothing if it were applied now, and then fills *result. The answer
- * is false for a request that cannot be tried, such as a lock. The state is the same afterwards. */
-bool state_predict(struct state *state, uint64_t session, const struct request *request, struct op_result *result);
-
-/* Whether a request is well formed by itself: limits, names, enums, nesting. ERR_OK or the error apply would give.
- * Mounts and replicas call it before a request takes a number. */
-int request_check(const struct request *request);
 
 /* --- the state as a whole --- */
 
@@ -268,9 +239,6 @@ const struct node *state_each_name(const struct state *state, uint64_t *cursor);
 uint64_t node_name_id(const struct node *node);
 const struct node *state_named(const struct state *state, uint64_t name_id); /* NULL: it is gone */
 
-/* Whether an operation is part of the state's version: others, who have no newer one, could not read it. */
-bool state_knows(const struct state *state, const struct request *request);
-
 bool node_xattr(const struct node *node, struct bytes name, struct bytes *value); /* borrowed */
 /* The index-th xattr; false past the last. */
 bool node_xattr_at(const struct node *node, size_t index, struct bytes *name, struct bytes *value);
@@ -284,29 +252,6 @@ struct bytes node_xattrs(const struct node *node);
  * client gives it data. It then has another id, and all else of its stat as before; a mount sees a DELETE and a CREATE
  * of the same name, both with `reshaped` set. What a mount made keeps its kind, and so does a file with several names:
  * a create in it is NOT_DIR. */
-
-/* --- who may do what: ZooKeeper's ACL lists; principal.h has the rest --- */
-
-/* Whether a session may do any of `perms` (enum acl_perm, acl.h) with a znode. A mount's session may do what its
- * principal may: its kernel has looked at the modes. 0 may all. A client is judged by the znode's list. Of one without
- * a list, as mounts make them, clients are the others: their mode bits r and w stand for READ and for WRITE, CREATE and
- * DELETE, if all directories above that have no list either let others pass (x). ADMIN, of these, has nobody but
- * `super`. The root has a list only so that clients can begin, so its x counts too (state version 12).
- *
- * A file's rights are those of all its names together, but the session must reach the given name itself. */
-bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms);
-/* Works like access_allows for a ZooKeeper client that has no session in the state. The ids have passed ids_check. */
-bool access_allows_guest(const struct state *state, const struct node *name, uint64_t principal, struct bytes ids,
-                         unsigned perms);
-/* Works like access_allows, as if the znode had one name, which a mount had made in `directory`. */
-bool access_allows_in(const struct state *state, const struct node *node, const struct node *directory,
-                      uint64_t session, unsigned perms);
-/* Returns whether the modes let a session into a directory. They hold back only ZooKeeper's clients. */
-bool access_enters(const struct state *state, const struct node *directory, uint64_t session);
-/* Works like principal_reaches_below (principal.h), for the session's principal. */
-bool access_reaches_below(const struct state *state, const struct node *node, uint64_t session);
-/* The same of the znode that a CHANGE_DELETE took away; the changes were made with `for_clients`. */
-bool change_allows(const struct state *state, const struct change *change, uint64_t session, unsigned perms);
 
 /* --- sessions --- */
 
@@ -333,8 +278,6 @@ bool state_session_by_nonce(const struct state *state, const uint8_t *nonce, str
 bool state_next_session(const struct state *state, uint64_t *id, struct session_info *info);
 
 struct bytes state_session_ids(const struct state *state, uint64_t id); /* borrowed until the next apply; see acl.h */
-/* What OP_TAKE_SESSION makes of a session's last number: the next request has the number after it. */
-uint64_t session_number_taken(uint64_t last_number);
 
 /* The kept result of a session's request; false if it is not kept (never applied, or no longer awaited). */
 bool state_result(const struct state *state, uint64_t session, uint64_t number, struct result *result);
@@ -406,20 +349,6 @@ struct member_info {
     uint64_t zxid; /* of the entry that named this incarnation first */
 };
 
-/* The incarnation that speaks for a replica; false if none was named. */
-bool state_member(const struct state *state, uint32_t id, uint8_t incarnation[INCARNATION_BYTES]);
-
-/* The list of members that was logged last, as text (membership.h), and by which entry; empty: none was. */
-struct bytes state_membership(const struct state *state, uint64_t *zxid);
-
-/* --- another ensemble --- */
-
-/* Makes of the state of one ensemble what another one begins with. Sessions have ended, and with them their ephemerals,
- * locks and unborn files; there is no cluster's id and no member. The same state gives the same one, at a zxid
- * STATE_EPOCHS_AHEAD epochs later. False: there are no such epochs; nothing has changed. */
-enum { STATE_EPOCHS_AHEAD = 2 };
-bool state_leave_ensemble(struct state *state);
-
 /* --- what is due: TTL and containers (the leader turns these into OP_DELETE entries) --- */
 
 /* An empty container stays this long after its last change. ZooKeeper looks for them once a minute, and its clients
@@ -436,10 +365,6 @@ void state_each_unborn(const struct state *state, uint64_t session, bool (*visit
 /* The same of its ephemerals, in no order that is the same everywhere. */
 void state_each_ephemeral(const struct state *state, uint64_t session, bool (*visit)(void *arg, uint64_t id),
                           void *arg);
-/* For the leader: shows deletions of what a closing session still owns, until one visit returns false. Returns false,
- * and shows none, if so little is left that OP_CLOSE_SESSION would remove the session. */
-bool state_each_leftover(const struct state *state, uint64_t id, bool (*visit)(void *arg, const struct op_delete *op),
-                         void *arg);
 
 /* --- snapshots --- */
 
@@ -456,16 +381,5 @@ uint64_t snapshot_nodes(const struct snapshot_cursor *cursor); /* how many znode
 /* Up to cap bytes of the stream, at least one unless it is at its end (0). Records may straddle calls. */
 size_t snapshot_read(struct snapshot_cursor *cursor, void *to, size_t cap);
 void snapshot_end(struct snapshot_cursor *cursor); /* at any time: frees it */
-
-/* Builds a state from such bytes, in pieces of any size. All input is checked. */
-struct snapshot_loader;
-struct snapshot_loader *loader_new(void);
-/* ERR_OK, ERR_CORRUPT or ERR_BAD_FORMAT (a state version this code cannot apply). After an error only loader_free. */
-int loader_feed(struct snapshot_loader *loader, const void *at, size_t len);
-uint64_t loader_nodes(const struct snapshot_loader *loader); /* read so far */
-/* The finished state (the caller's) once the end record has come and the digest agrees; else the error. Frees the
- * loader if it succeeds. */
-int loader_finish(struct snapshot_loader *loader, struct state **state);
-void loader_free(struct snapshot_loader *loader);
 
 #endif

@@ -6,6 +6,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/base/memory.h"
 #include "replica/state/internal.h"
+#include "replica/view/view_read.h"
 
 struct leaving_node {
     uint64_t id, number;

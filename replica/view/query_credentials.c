@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "replica/state/access/access.h"
+
 /* `credential` is NULL for a shared key of the principal. */
 static struct item_credential describe(const struct state *state, uint64_t principal,
                                        const struct credential *credential)

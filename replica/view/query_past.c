@@ -1,5 +1,6 @@
 #include "replica/view/query_past.h"
 
+#include "replica/state/access/access.h"
 #include "replica/state/internal.h"
 
 /* The depth of the recursion is at most LIMIT_DEPTH. */

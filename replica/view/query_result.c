@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/acl_mask.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/internal.h"
 #include "replica/state/principal.h"
 #include "replica/state/walk.h"

@@ -1,6 +1,7 @@
 /* query_view.c - builds a view from the query result for a directory. All input is validated. */
 #include "replica/state/internal.h"
 #include "replica/view/query_result.h"
+#include "replica/view/view_read.h"
 
 /* The counts of children are not copied, because the view counts the children as they are inserted. */
 static void set_directory(struct node *node, const struct query_item *item)

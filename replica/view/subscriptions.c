@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/principal.h"
 
 /* --- the subscribers that an entry concerns --- */

@@ -5,6 +5,7 @@
 #include <utlist.h>
 
 #include "proto/base/hash_table.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/acl_mask.h"
 #include "replica/state/tree_limit.h"
 #include "replica/view/plant_view.h"

@@ -11,6 +11,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/changes.h"
 #include "replica/view/subscriptions_internal.h"
 
 /* One allocation holds the entry, its changes, its places and its names. */

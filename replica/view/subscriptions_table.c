@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/principal.h"
 #include "replica/view/subscriptions_internal.h"
 

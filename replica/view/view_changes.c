@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "replica/state/apply/changes.h"
+
 static char *get_name(struct reader *in)
 {
     struct bytes name = get_bytes(in, get_u8(in));

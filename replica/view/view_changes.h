@@ -4,6 +4,7 @@
 
 #include "replica/state/base/wire.h"
 #include "replica/state/view.h"
+#include "replica/view/view_read.h"
 
 /* Consumes the next record. The payload is borrowed. Returns false if the record is incomplete. */
 bool view_next_record(struct reader *in, uint8_t *kind, struct bytes *payload);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
 
 /* Applies a patch to the view's data `from`. The caller owns a reference to *data. */

@@ -4,6 +4,7 @@
 
 #include "replica/state/base/wire.h"
 #include "replica/state/view.h"
+#include "replica/view/view_read.h"
 
 /* Reads the rest of a VIEW_NODE record. Returns ERR_OK and a node that the caller owns, or ERR_CORRUPT. */
 int view_read_node(const struct state *view, enum view_content content, const struct view_step *step, struct reader *in,

@@ -1,6 +1,7 @@
 /* view_locks.c - maintains the locks in a view. See view_locks.h. All input is validated. */
 #include "replica/view/view_locks.h"
 
+#include "replica/state/load/record_read.h"
 #include "replica/state/lock.h"
 #include "replica/state/record.h"
 

@@ -3,7 +3,9 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 #include "replica/view/leaving.h"

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "replica/state/access/access.h"
 #include "replica/state/base/path.h"
 #include "replica/state/principal.h"
 #include "replica/zk/builtin.h"

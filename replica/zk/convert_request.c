@@ -5,6 +5,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/path.h"
 #include "replica/zk/builtin.h"
 #include "replica/zk/convert/convert_acl.h"

@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/snapshot_mend.h"
 #include "tests/support/state_check.h"
 

@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/internal.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/snapshot_mend.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"

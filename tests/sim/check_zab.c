@@ -1,4 +1,5 @@
 /* The order: one leader an epoch, one sequence for all. */
+#include "replica/state/apply/apply.h"
 #include "tests/sim/check_internal.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/files/files.h"

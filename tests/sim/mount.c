@@ -9,6 +9,8 @@
 #include "fs/client/client_turn.h"
 #include "fs/client/learner/learner_handover.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
+#include "replica/view/view_read.h"
 #include "tests/sim/files/files.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"

@@ -1,4 +1,5 @@
 /* Simulates the kernel's use of a view: it looks into directories, opens files, and forgets them again. */
+#include "replica/view/view_read.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/view.h"

@@ -10,6 +10,7 @@
 #include "replica/backup/backup.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/state/apply/apply.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"
 #include "tests/sim/wrap.h"

@@ -2,6 +2,7 @@
 #include "tests/sim/plant.h"
 
 #include "replica/state/base/plant.h"
+#include "replica/state/load/loader.h"
 #include "replica/state/lock.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/wrap.h"

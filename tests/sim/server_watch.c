@@ -5,6 +5,7 @@
 
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/leader/predict.h"
 #include "replica/runtime/mounts/views.h"
 #include "tests/sim/wrap.h"

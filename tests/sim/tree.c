@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/view.h"
 #include "tests/sim/mount.h"
 

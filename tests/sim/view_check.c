@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
+#include "replica/state/apply/apply.h"
 #include "tests/sim/server.h"
 
 enum {

@@ -1,6 +1,7 @@
 /* The invariant Cost. It adds up the bytes that the entries, subscriptions and new links of a window may cost, and
  * compares the sum with the bytes received. The allowance is generous, because it only has to find records that are
  * sent repeatedly or without need. */
+#include "replica/state/access/access.h"
 #include "tests/sim/view_internal.h"
 
 #include <inttypes.h>

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
 
 enum { KEYS_LIMITED = 2 }; /* KEY_CREW and KEY_USER */
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 
 static const char *kind_name(enum change_kind kind)
 {

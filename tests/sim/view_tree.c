@@ -1,4 +1,6 @@
 /* The invariants View and Kept. They compare a view with the tree at the view's position. */
+#include "replica/state/access/access.h"
+#include "replica/view/view_read.h"
 #include "tests/sim/view_internal.h"
 
 #include <inttypes.h>

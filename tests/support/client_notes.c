@@ -1,4 +1,5 @@
 #include "tests/support/client_notes.h"
+#include "replica/state/apply/changes.h"
 #include "tests/support/ports.h"
 
 #include <setjmp.h>

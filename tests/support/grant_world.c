@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 
 static const uint8_t keys[][PRINCIPAL_KEY_BYTES] = {{9, 1}, {9, 2}, {9, 3}, {9, 4}, {9, 5}};

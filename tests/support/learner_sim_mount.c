@@ -1,4 +1,6 @@
 /* The mount: the learner and what a runtime does for it. */
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/learner_sim_internal.h"
 
 #include <assert.h>

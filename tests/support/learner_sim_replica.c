@@ -1,4 +1,5 @@
 /* The model of the replicas. */
+#include "replica/state/apply/apply.h"
 #include "tests/support/learner_sim_internal.h"
 
 #include <assert.h>

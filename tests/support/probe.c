@@ -7,6 +7,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
+
 static uint64_t now_ms(void)
 {
     struct timespec now;

@@ -1,6 +1,7 @@
 #include "tests/support/snapshot_mend.h"
 
 #include "replica/state/base/wire.h"
+#include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
 #include "tests/support/state_check.h"
 

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/load/loader.h"
 #include "replica/state/snapshot.h"
 #include "tests/support/state_check.h"
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/load/loader.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_model_internal.h"

@@ -1,3 +1,4 @@
+#include "replica/state/apply/apply.h"
 #include "tests/support/state_workload_internal.h"
 
 #include <assert.h>

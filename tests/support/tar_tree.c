@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include "fs/pactctl/tar/tar.h"
+#include "replica/state/apply/apply.h"
 #include "tests/support/state_check.h"
 
 static const struct where top = {ROOT_ID, {"top", 3}};

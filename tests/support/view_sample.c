@@ -2,7 +2,9 @@
 
 #include <stdlib.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/view/subscriptions.h"
+#include "replica/view/view_read.h"
 #include "tests/support/state_workload.h"
 
 enum { ENTRIES_BEFORE = 60, ENTRIES_AFTER = 60 };

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "replica/backup/backup.h"
+#include "replica/state/apply/apply.h"
 #include "tests/support/effort.h"
 #include "tests/support/state_workload.h"
 

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/access/access.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/principal.h"
 #include "tests/support/grant_world.h"

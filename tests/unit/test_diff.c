@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "fs/client/client.h"
+#include "replica/state/apply/apply.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
 

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_client.h"
 

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/load/excerpt.h"
 #include "replica/state/principal.h"
 #include "replica/view/query_result.h"

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 #include "tests/support/grant_world.h"
 #include "tests/support/seed.h"

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "replica/state/access/access.h"
+#include "replica/state/apply/apply.h"
 #include "tests/support/grant_world.h"
 
 #define COUNT(rows) (sizeof(rows) / sizeof *(rows))

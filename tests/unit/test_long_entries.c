@@ -14,6 +14,7 @@
 #include <time.h>
 
 #include "proto/base/number.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/apply/split.h"
 #include "replica/zk/convert/convert_acl.h"
 #include "replica/zk/watch/events.h"

@@ -9,9 +9,11 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 #include "replica/state/view.h"
 #include "replica/view/query_result.h"
+#include "replica/view/view_read.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"

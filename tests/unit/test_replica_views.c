@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "replica/state/view.h"
+#include "replica/view/view_read.h"
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "replica/state/access/share.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 #include "tests/support/state_client.h"
 

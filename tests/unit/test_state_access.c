@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/access/access.h"
 #include "tests/support/state_client.h"
 
 static int setup(void **arg)

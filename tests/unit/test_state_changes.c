@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "tests/support/state_workload.h"
 
 enum { IDS = 20000, ENTRIES_OF_MOUNTS = 16000, ENTRIES = 22000 };

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "proto/os/process_memory.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/tree_limit.h"
 #include "tests/support/state_client.h"
 

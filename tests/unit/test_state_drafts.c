@@ -7,9 +7,12 @@
 
 #include "proto/base/memory.h"
 #include "proto/codec.h"
+#include "replica/state/access/access.h"
 #include "replica/state/apply/split.h"
+#include "replica/state/load/loader.h"
 #include "replica/state/tree_limit.h"
 #include "replica/view/subscriptions.h"
+#include "replica/view/view_read.h"
 #include "tests/support/state_client.h"
 
 enum { LARGE = LIMIT_DATA_BYTES + 100 * KIB + 7, OLDER_VERSION = STATE_VERSION_DRAFTS - 1 };

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_story.h"

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "tests/support/state_story.h"
 
 /* A story with three sessions, 1 to 3, and a file, "f", with id 2; session 1 asks first. */

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/state.h"
 #include "tests/support/state_check.h"
 #include "tests/support/timed.h"

@@ -6,7 +6,9 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/membership.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/state_story.h"
 
 #define NAMED "0123456789abcdef0123456789abcdef"

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_model.h"

@@ -8,7 +8,9 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/internal.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_check.h"

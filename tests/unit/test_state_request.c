@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "tests/support/state_story.h"
 
 /* The check's answer, which must be apply's as well: a malformed entry in a log changes nothing. */

@@ -5,6 +5,8 @@
 
 #include <cmocka.h>
 
+#include "replica/state/access/access.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 #include "tests/support/grant_world.h"
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_story.h"
 

@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
 #include "replica/state/state.h"
 #include "tests/support/state_workload.h"
 

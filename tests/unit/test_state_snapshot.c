@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "replica/state/base/hash.h"
+#include "replica/state/load/loader.h"
 #include "replica/state/snapshot.h"
 #include "tests/support/snapshot_parts.h"
 #include "tests/support/state_workload.h"

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/changes.h"
 #include "replica/state/tree_limit.h"
 #include "replica/zk/convert/convert.h"
 #include "tests/support/grant_world.h"

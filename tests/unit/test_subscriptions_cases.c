@@ -8,8 +8,10 @@
 #include <cmocka.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 #include "replica/view/leaving.h"
 #include "replica/view/subscriptions.h"
+#include "replica/view/view_read.h"
 #include "tests/support/state_story.h"
 
 enum { LARGE_BYTES = 16 * LIMIT_BLOCK_BYTES };

@@ -10,9 +10,11 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/internal.h"
 #include "replica/state/principal.h"
 #include "replica/view/subscriptions_internal.h"
+#include "replica/view/view_read.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_story.h"

@@ -14,6 +14,7 @@
 
 #include "fs/pactctl/tar/tar_block.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/apply.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
 #include "tests/support/tar_tree.h"

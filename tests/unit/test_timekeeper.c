@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "replica/runtime/core/timekeeper.h"
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
 #include "tests/support/state_story.h"
 
 #define MS    INT64_C(1000000)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "replica/state/view.h"
+#include "replica/view/view_read.h"
 #include "tests/support/state_story.h"
 
 static struct story *begin_story(void)

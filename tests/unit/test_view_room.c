@@ -9,6 +9,7 @@
 #include "replica/state/node.h"
 #include "replica/state/tree_limit.h"
 #include "replica/view/subscriptions.h"
+#include "replica/view/view_read.h"
 #include "tests/support/state_story.h"
 
 enum { OLDER_VERSION = STATE_VERSION_LIMITS - 1 };

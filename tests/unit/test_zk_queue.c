@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "proto/codec.h"
+#include "replica/state/apply/apply.h"
 #include "replica/zk/convert/convert.h"
 #include "replica/zk/convert/identity.h"
 

@@ -5,6 +5,7 @@
 
 #include "fs/client/diff/diff.h"
 #include "fs/client/diff/diff_internal.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/view.h"
 
 /* --- places --- */

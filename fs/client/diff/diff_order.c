@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 
 /* --- items --- */
 

@@ -7,6 +7,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/view.h"
+#include "replica/view/view_read.h"
 
 /* --- requests --- */
 

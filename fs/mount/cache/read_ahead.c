@@ -6,6 +6,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
+#include "replica/view/view_read.h"
 
 enum {
     WALK_PAUSE_MS = 1000, /* A walk or a batch has ended if it pauses for so long. */

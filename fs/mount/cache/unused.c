@@ -13,6 +13,7 @@
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
+#include "replica/view/view_read.h"
 
 enum {
     NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */

@@ -75,20 +75,7 @@ bool ghosts_own(const struct ghosts *ghosts, fuse_req_t req);
 /* Returns what keeps ghosts and execve apart (ghost_exec.h), or NULL if `ghosts` is. */
 struct execs *ghosts_execs(const struct ghosts *ghosts);
 
-/* The handlers for a ghost's requests: each replies. A ghost's open handles are marked in fh (GHOST_FH), as RELEASE
+/* A ghost's open handles are marked in fh (GHOST_FH), as RELEASE
  * has pid 0. */
 #define GHOST_FH (1ull << 63)
-void ghost_lookup(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
-void ghost_getattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino);
-void ghost_mkdir(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
-void ghost_mknod(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode);
-void ghost_create(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name, struct fuse_file_info *fi);
-void ghost_link(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
-void ghost_symlink(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
-void ghost_remove(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name); /* unlink and rmdir */
-void ghost_rename(struct mount *mount, fuse_req_t req, fuse_ino_t parent, const char *name);
-void ghost_setattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino);
-void ghost_open(struct mount *mount, fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
-/* FLUSH, RELEASE, WRITE … on a GHOST_FH handle: reply success. */
-
 #endif

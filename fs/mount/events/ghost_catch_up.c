@@ -30,6 +30,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_thread.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 
 enum { BATCH = 256 }; /* znodes looked at under one lock of the tree */
 

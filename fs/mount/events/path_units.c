@@ -5,6 +5,7 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/processes/process.h"
+#include "replica/state/apply/changes.h"
 
 #define MOUNT_ROOT UINT64_MAX /* Stands for the root in handover.refused, where 0 marks a free slot. */
 

@@ -11,6 +11,7 @@
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
 #include "replica/state/base/hash.h"
+#include "replica/view/view_read.h"
 
 enum {
     SLOTS = 4096,     /* Files share a slot by their ids. A collision only makes content stay longer. */

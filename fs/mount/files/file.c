@@ -11,6 +11,7 @@
 #include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/base/time_math.h"
 
 struct files {

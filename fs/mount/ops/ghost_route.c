@@ -4,6 +4,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_exec.h"
 #include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/ghost_answer.h"
 
 static const struct fuse_lowlevel_ops *real;
 

@@ -27,6 +27,7 @@
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/principal.h"
 

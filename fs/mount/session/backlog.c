@@ -3,6 +3,8 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
+#include "replica/state/apply/changes.h"
+#include "replica/view/view_read.h"
 
 /* The previous worker delayed the events for its own writes (ghost_queue.h). Such writes can be unannounced even if
  * they are older than `announced`. */

@@ -4,6 +4,7 @@
 #include "proto/base/memory.h"
 #include "replica/state/base/hash.h"
 #include "replica/state/tree_limit.h"
+#include "replica/view/view_read.h"
 
 struct written {
     uint64_t id;

@@ -26,6 +26,7 @@
 #include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/changes.h"
 
 static void drop_changed_pages(struct mount *mount, const struct changes *changes)
 {

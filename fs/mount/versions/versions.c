@@ -17,6 +17,7 @@
 #include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/version_table.h"
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
 
 enum {
     CACHED_MAX = LIMIT_VERSIONS / 2, /* Beyond this, the oldest name of a file is invalidated. */

@@ -1,4 +1,6 @@
 /* apply and revert: give a subtree the content of a local directory, of its own past, or of a backup. */
+#include "fs/pactctl/apply/apply.h"
+
 #include <getopt.h>
 #include <inttypes.h>
 

@@ -2,6 +2,7 @@
 #include "fs/pactctl/apply/plan.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/apply.h"
 
 enum {
     OPERATION_BYTES = 256, /* the allowance for an encoded operation without its path and payload */

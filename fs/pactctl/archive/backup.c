@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/archive/backup_series.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"

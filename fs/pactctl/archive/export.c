@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "fs/client/text/moment.h"
+#include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/archive/subtree.h"
 #include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/output.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/archive/import_check.h"
 #include "fs/pactctl/archive/import_tar.h"
 #include "fs/pactctl/archive/import_trial.h"

@@ -7,6 +7,7 @@
 
 #include "fs/pactctl/tar/tar.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/apply.h"
 
 /* This directory exists only in the copy. No program chooses such a name. */
 #define OTHER_NAMES "\001other names"

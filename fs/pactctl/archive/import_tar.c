@@ -13,6 +13,7 @@
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 #include "proto/os/stderr_line.h"
+#include "replica/state/apply/apply.h"
 
 enum {
     TEXT_BYTES = 8192,

@@ -1,6 +1,7 @@
 #include "fs/pactctl/archive/subtree.h"
 
 #include "fs/client/text/moment.h"
+#include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/tool/connect.h"
 
 /* Fails if the key may not read some znode, because a copy without that znode would look complete. */

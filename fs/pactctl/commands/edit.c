@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"

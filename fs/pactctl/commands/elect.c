@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/locked_run.h"
 #include "fs/pactctl/tool/ask.h"
 #include "proto/base/memory.h"

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "fs/client/text/status_text.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/codec.h"
 

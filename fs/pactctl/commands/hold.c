@@ -10,6 +10,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/job/guard.h"
 #include "fs/pactctl/job/local_mounts.h"
 #include "fs/pactctl/tool/pactctl.h"

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
 
 static json_t *key_path(const char *directory, const char *name)

@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/quantity.h"
 #include "proto/codec.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/tree_limit.h"
 
 enum { AGAIN_MS = 20 };

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"

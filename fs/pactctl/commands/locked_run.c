@@ -6,6 +6,7 @@
 #include "fs/pactctl/job/local_mounts.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/quantity.h"
+#include "replica/view/view_read.h"
 
 static bool concerns(const struct change *change, uint64_t node)
 {

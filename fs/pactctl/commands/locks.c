@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "fs/client/text/lock_words.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 
 /* `path`: NULL, if the file was removed. */

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "fs/client/text/moment.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/log_print.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"

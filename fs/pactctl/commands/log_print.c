@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"

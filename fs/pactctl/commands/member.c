@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"

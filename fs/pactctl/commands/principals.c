@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/principals.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 

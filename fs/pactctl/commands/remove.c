@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "fs/client/text/status_text.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/codec.h"
 

@@ -12,12 +12,15 @@
 #include <uthash.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/watch_gap.h"
 #include "fs/pactctl/commands/watch_run.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/apply/long_name.h"
+#include "replica/view/view_read.h"
 
 struct entry_name {
     uint64_t id, parent;

@@ -6,6 +6,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "proto/os/replace_file.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
 
 /* --- talking to the cluster --- */

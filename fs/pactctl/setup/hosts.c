@@ -5,6 +5,7 @@
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/setup/cluster.h"
+#include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
 #include "proto/base/memory.h"

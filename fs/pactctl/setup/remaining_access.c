@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "fs/pactctl/tool/credentials.h"
+#include "replica/state/access/access.h"
 
 /* --- a revocation --- */
 

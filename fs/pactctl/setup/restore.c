@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/mounts.h"
 #include "fs/pactctl/setup/place.h"

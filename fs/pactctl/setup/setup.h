@@ -7,6 +7,7 @@
 int command_init(struct tool *tool, int count, char **words);
 int command_invite(struct tool *tool, int count, char **words);
 int command_host(struct tool *tool, int count, char **words);
+int command_hosts(struct tool *tool, int count, char **words);
 int command_join(struct tool *tool, int count, char **words);
 int command_leave(struct tool *tool, int count, char **words);
 int command_restore(struct tool *tool, int count, char **words);

@@ -7,6 +7,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "replica/state/principal.h"
+#include "replica/view/view_read.h"
 
 bool reply_next(struct reply *reply, struct query_item *item)
 {

@@ -3,6 +3,7 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/apply.h"
 
 int credentials_ask(struct tool *tool, enum query_kind kind, const char *what, struct reply *reply)
 {

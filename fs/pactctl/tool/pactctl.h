@@ -54,8 +54,6 @@ int usage_if(char *message);
 int tool_find(struct tool *tool);
 /* Uses these servers and this key instead of those that tool_find would find. NULL keeps the servers. */
 void tool_use(struct tool *tool, const char *servers, const struct link_keys *keys);
-/* Reads at most `most` bytes into a buffer that the caller frees. Returns NULL if memory runs out. Check ferror. */
-char *read_input(FILE *file, size_t most, size_t *len);
 
 void tool_close(struct tool *tool);
 struct moment;
@@ -104,12 +102,6 @@ void status_list_servers(const struct tool *tool, const struct message_status *s
 /* Queries all servers, and copies the address of the one with the longest log to `newest`. `newest` is "" if a server
  * knows a leader or none answers. Returns an exit code. */
 int status_find_newest(struct tool *tool, char *newest, size_t cap);
-
-/* --- backup.c --- */
-
-/* Reads a backup file, or standard input for "-". The caller frees the state. Returns EXIT_DONE, or prints a message
- * and returns another exit code. */
-int backup_load(const char *name, struct state **state);
 
 /* --- parse.c --- */
 
@@ -181,10 +173,6 @@ struct progress {
 void progress_show(struct progress *progress, uint64_t done, uint64_t of);
 void progress_end(struct progress *progress);
 
-/* --- read.c --- */
-
-const char *kind_name(enum node_kind kind);
-
 /* --- json.c --- */
 
 /* Makes a JSON string of any bytes, even invalid UTF-8. Only json_print can print it. */
@@ -192,55 +180,6 @@ json_t *json_text(const void *at, size_t len);
 /* Prints the object on one line, flushes the output, and releases the object. If a string or an array of strings is not
  * valid UTF-8, the key KEY_base64 is added with the exact bytes. */
 void json_print(json_t *object);
-
-/* --- write.c --- */
-
-/* With --json, prints the path and the zxid of a change. Otherwise prints nothing. */
-void print_done(const struct tool *tool, const char *path, uint64_t zxid);
-
-/* --- main.c --- */
-
-/* Lists the commands whose arguments contain this word, each after a blank. */
-void list_commands(const char *argument, char *to, size_t cap);
-
-/* --- the commands: words[0] is the command's name; each returns an exit code --- */
-
-int command_log(struct tool *tool, int count, char **words);
-int command_keygen(struct tool *tool, int count, char **words);
-int command_status(struct tool *tool, int count, char **words);
-int command_health(struct tool *tool, int count, char **words);
-int command_ls(struct tool *tool, int count, char **words);
-int command_stat(struct tool *tool, int count, char **words);
-int command_get(struct tool *tool, int count, char **words);
-int command_set(struct tool *tool, int count, char **words);
-int command_edit(struct tool *tool, int count, char **words);
-int command_completion(struct tool *tool, int count, char **words);
-int command_mkdir(struct tool *tool, int count, char **words);
-int command_create(struct tool *tool, int count, char **words);
-int command_rm(struct tool *tool, int count, char **words);
-int command_txn(struct tool *tool, int count, char **words);
-int command_export(struct tool *tool, int count, char **words);
-int command_import(struct tool *tool, int count, char **words);
-int command_apply(struct tool *tool, int count, char **words);
-int command_revert(struct tool *tool, int count, char **words);
-int command_backup(struct tool *tool, int count, char **words);
-int command_watch(struct tool *tool, int count, char **words);
-int command_sync(struct tool *tool, int count, char **words);
-int command_sessions(struct tool *tool, int count, char **words);
-int command_locks(struct tool *tool, int count, char **words);
-int command_lock(struct tool *tool, int count, char **words);
-int command_elect(struct tool *tool, int count, char **words);
-int command_hold(struct tool *tool, int count, char **words);
-int command_digest(struct tool *tool, int count, char **words);
-int command_grant(struct tool *tool, int count, char **words);
-int command_revoke(struct tool *tool, int count, char **words);
-int command_rekey(struct tool *tool, int count, char **words);
-int command_whoami(struct tool *tool, int count, char **words);
-int command_principals(struct tool *tool, int count, char **words);
-int command_hosts(struct tool *tool, int count, char **words);
-int command_invitations(struct tool *tool, int count, char **words);
-int command_limits(struct tool *tool, int count, char **words);
-int command_member(struct tool *tool, int count, char **words);
 
 /* These serve commands that run until SIGINT, SIGTERM or SIGHUP, and then close their session. Call block_signals
  * before connecting, because connecting starts threads. */

@@ -5,6 +5,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/state.h"
 #include "replica/zk/convert/short_name.h"

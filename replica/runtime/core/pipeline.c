@@ -6,6 +6,7 @@
 
 #include "proto/os/priority.h"
 #include "replica/runtime/core/clocks.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/time_math.h"
 
 /* What an entry adds around its request: five numbers, a time base, an author, and their tags. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 
 enum { REMOVED_MAX = 64 * 1024 }; /* Slot id % REMOVED_MAX keeps its latest removal. */

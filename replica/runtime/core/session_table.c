@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/state.h"
 
 /* A longer gap between two turns of the loop counts as this machine's pause, not as the mounts' silence. */

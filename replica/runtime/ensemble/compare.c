@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "replica/runtime/core/runtime.h"
+#include "replica/runtime/leader/status.h"
 
 enum compare_verdict compare_judge(size_t members, size_t same, size_t other, size_t unheard)
 {

@@ -11,10 +11,13 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/report_applied.h"
 #include "replica/runtime/ensemble/compare.h"
+#include "replica/runtime/ensemble/roster.h"
+#include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/state/apply/apply.h"
 
 enum {
     MANY_ENTRIES = 10000,  /* A replica that lacks this many entries lowers its priority. */

@@ -6,7 +6,9 @@
 
 #include "proto/net/introduction.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/state/apply/apply.h"
 
 enum {
     FORGET_TICKS = 3 * TURNED_AWAY_MS / TICK_MS,

@@ -7,6 +7,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/leader/members_internal.h"
 #include "replica/runtime/mounts/attach.h"
 

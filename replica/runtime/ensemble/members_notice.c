@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
 
 /* Names the members that accept our connections and never answer. Members whose list lacks this replica cannot tell it

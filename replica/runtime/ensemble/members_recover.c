@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "proto/base/little_endian.h"
+#include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
 
 enum { DESCENT_BYTES = 8 };

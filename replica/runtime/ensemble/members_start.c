@@ -7,7 +7,10 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/roster_internal.h"
+#include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
 
 void members_new(struct replica *replica, const struct replica_options *options)

@@ -1,4 +1,6 @@
 /* Recovery: the newest snapshot that is whole, then the log after it. */
+#include "replica/runtime/ensemble/start.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,11 +13,15 @@
 #include "proto/os/priority.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/history/audit_keep.h"
+#include "replica/runtime/history/checkpoint.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/mounts/views.h"
+#include "replica/state/apply/apply.h"
+#include "replica/state/load/loader.h"
 
 enum { READ_BYTES = 256 * 1024, PROGRESS_MS = 1000, LOOK_EVERY_ENTRIES = 4096 };
 

@@ -4,7 +4,9 @@
 
 #include "proto/base/quantity.h"
 #include "replica/runtime/history/audit_internal.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/credentials.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/membership.h"
 
 enum { DETAIL_BYTES = LIMIT_ENSEMBLE_BYTES };

@@ -2,6 +2,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/access/access.h"
 
 /* --- the tree within an entry --- */
 

@@ -1,5 +1,6 @@
 /* Finds the author of an entry. */
 #include "replica/runtime/history/audit_internal.h"
+#include "replica/state/access/access.h"
 #include "replica/zk/convert/identity.h"
 
 /* Returns the session for which the replicas delete a znode, or 0, and sets the cause. */

@@ -2,6 +2,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/history/audit_internal.h"
+#include "replica/state/apply/changes.h"
 
 struct audit_page *audit_page_new(const struct state *now, uint64_t principal, const struct query *query)
 {

@@ -7,6 +7,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/history/audit_internal.h"
+#include "replica/state/access/access.h"
 
 enum { CHECK_STEPS = 16384 }; /* One call of audit_check_some visits about this many directories. */
 

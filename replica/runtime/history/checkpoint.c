@@ -2,6 +2,8 @@
  * serving goes on between them.
  *
  *   much log since the last one, or little space ─► slice ─► worker writes ─► slice … ─► worker commits ─► purge */
+#include "replica/runtime/history/checkpoint.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -13,7 +13,9 @@
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/audit_trail.h"
 #include "replica/runtime/history/past_scratch.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/load/excerpt.h"
+#include "replica/state/load/loader.h"
 
 enum {
     SLICE_BYTES = 256 * 1024,

@@ -11,6 +11,8 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/backup/backup.h"
+#include "replica/runtime/history/checkpoint.h"
+#include "replica/state/apply/apply.h"
 
 /* Two restores of one backup share nothing but the time, so the epoch of a restored ensemble is read from the clock.
  * It counts half seconds since 2025, which lasts until 2059. An ensemble uses one epoch for each election. */

@@ -9,6 +9,7 @@
 #include "replica/runtime/http/page_locks.h"
 #include "replica/runtime/http/usage.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/leader/status.h"
 #include "replica/state/base/membership.h"
 
 enum { TEXT_BYTES = 512, NS_PER_SECOND = 1000000000 };

@@ -5,6 +5,7 @@
 
 #include "proto/base/number.h"
 #include "replica/runtime/http/html.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/principal.h"
 

@@ -1,7 +1,10 @@
+#include "replica/runtime/leader/due.h"
+
 #include <inttypes.h>
 
 #include "replica/runtime/core/clocks.h"
 #include "replica/runtime/core/pipeline.h"
+#include "replica/state/apply/apply.h"
 
 /* A scan is slow if many znodes expire at about the same time, and then runs less often. */
 enum {

@@ -8,6 +8,8 @@
 
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/report_applied.h"
+#include "replica/state/access/access.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 
 enum { CAUGHT_UP_ENTRIES = 1000 }; /* A member that lacks at most this many entries has caught up. */

@@ -8,41 +8,8 @@
 #include "replica/runtime/core/runtime.h"
 #include "replica/state/base/membership.h"
 
-/* --- the start --- */
-
-/* Makes replica->ensemble.roster, once replica->given_members is set. */
-void members_new(struct replica *replica, const struct replica_options *options);
-void members_free(struct replica *replica);
-/* Applies the rule to the loaded state. Returns ERR_OK, or the error that keeps the replica from starting. */
-int members_open(struct replica *replica, const struct replica_options *options, char *text, size_t text_len);
-/* Applies the rule to what the peers have answered so far. It may replace the state and Zab, or end the replica. */
-void members_decide(struct replica *replica);
-/* Runs members_decide and members_follow every TICK_MS, between two turns. */
-void members_tick(struct replica *replica, uint64_t now_ms);
-/* Returns whether the rule has let this replica found an ensemble. */
-bool members_may_found(const struct replica *replica);
-/* Returns whether this replica waits to replace that cluster by a backup, and so must not join that cluster. */
-bool members_replace(const struct replica *replica, const uint8_t *cluster);
-/* Returns whether votes are counted by --ensemble, and not by the logged list. */
-bool members_overridden(const struct replica *replica);
-/* Returns whether the replica may talk only to peers that have a logged list. */
-bool members_await_list(const struct replica *replica);
 /* Returns whether --ensemble gives this replica a port for peers. */
 bool members_have_port(const struct replica *replica);
-
-/* --- what peers say --- */
-
-/* Fills in what a greeting says about the members. */
-void members_greeting(const struct replica *replica, struct peer_hello *hello);
-/* Takes note of a peer's greeting. Returns false if the greeting must not be answered, because the replica ends. */
-bool members_greeted(struct replica *replica, struct member *member, const struct peer_hello *hello);
-/* Takes an introduction (proto/net/introduction.h). `arg` is the replica. */
-void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len);
-/* Takes note of frames from a replica that is no member here. */
-void members_knocked(struct replica *replica, uint32_t id);
-
-/* --- the list --- */
-
 /* Returns the tag by which Zab knows a data directory. */
 uint64_t members_tag(const uint8_t identity[REPLICA_IDENTITY_BYTES]);
 /* Returns the text of the last logged list, and sets *zxid to its entry. It is empty if none was logged, or if --adopt
@@ -76,7 +43,5 @@ void members_changed_by_request(struct replica *replica);
 void members_confirm(struct replica *replica);
 /* Names new data directories, and gives a vote to members that have caught up. The leader calls it periodically. */
 void members_promote(struct replica *replica);
-/* Keeps links to the listed members and to no others. It runs periodically, between two turns. */
-void members_follow(struct replica *replica, uint64_t now_ms);
 
 #endif

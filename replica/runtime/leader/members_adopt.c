@@ -5,6 +5,7 @@
 
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/state/apply/apply.h"
 
 static bool read_logged(const struct replica *replica, struct membership *members)
 {

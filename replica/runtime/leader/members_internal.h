@@ -68,18 +68,6 @@ bool members_names(const struct listed *listed, const uint8_t *identity);
 /* Reads a list in the form of --ensemble. Entries that have no address are left out. */
 void members_parse(struct bytes text, struct membership *members);
 
-/* --- members_start.c --- */
-
-/* --- members_answers.c --- */
-
-/* Forgets old answers, and introduces this replica to the members that have no link with it. Runs every tick. */
-void answers_tick(struct replica *replica);
-enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk);
-/* Returns a connected member that would lose less by --recover than this replica, or 0. */
-uint32_t answers_ahead(const struct replica *replica);
-/* Returns a replica that has contacted this one and may have data, or 0. */
-uint32_t answers_caller(const struct replica *replica);
-
 /* --- members_adopt.c --- */
 
 /* Returns whether the logged list has the ids and addresses of --ensemble, and names this data directory. */
@@ -94,11 +82,6 @@ void adopt_overriding_list(const struct replica *replica, struct membership *mem
 /* On a settled leader, logs what --adopt asks for, here or on a follower. Returns true if it logged a list. */
 bool adopt_lead(struct replica *replica);
 
-/* --- members_adopt_tick.c --- */
-
-/* Ends an adoption that has taken effect. Runs every tick. */
-void adopt_tick(struct replica *replica);
-
 /* --- members_notes.c --- */
 
 /* Returns the number by which the disk remembers --adopt. Another id or another list makes it another request. */
@@ -108,13 +91,5 @@ int members_keep_notes(struct replica *replica, struct start_notes notes);
 int members_spend(struct replica *replica, unsigned options);
 /* Records on disk that --adopt has acted. */
 void members_adopt_done(struct replica *replica);
-
-/* --- members_recover.c --- */
-
-/* Writes the state to the disk as that of a new ensemble of one, and reports what may be lost. The caller must load the
- * state again. Returns ERR_OK or the store's error. */
-int recover_alone(struct replica *replica);
-/* Returns whether `cluster` was recovered from `former`. */
-bool recover_descends(const uint8_t *cluster, const uint8_t *former);
 
 #endif

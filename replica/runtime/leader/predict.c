@@ -1,5 +1,7 @@
 #include "replica/runtime/leader/predict.h"
 
+#include "replica/state/access/access.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 
 enum {

@@ -1,3 +1,5 @@
+#include "replica/runtime/leader/status.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -7,6 +7,7 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/predict.h"
+#include "replica/state/apply/apply.h"
 
 /* Returns whether only the replicas themselves may request this operation. */
 static bool is_internal(enum op_kind kind)

@@ -12,13 +12,16 @@
 #include "replica/runtime/history/past.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/leader/status.h"
 #include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/queries.h"
 #include "replica/runtime/mounts/room.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/runtime/zookeeper/zk.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/credentials.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 
 static const char *no_quorum(const struct replica *replica)

@@ -6,6 +6,7 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/history/past.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 
 /* --- a mount as a stream's receiver --- */

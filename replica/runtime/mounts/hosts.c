@@ -5,6 +5,7 @@
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/state/access/credentials.h"
+#include "replica/state/apply/apply.h"
 
 void hosts_report(struct replica *replica, const struct attachment *attachment)
 {

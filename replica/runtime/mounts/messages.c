@@ -7,6 +7,7 @@
 #include "replica/runtime/core/removed.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/mounts/principals.h"

@@ -9,6 +9,7 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/views.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/principal.h"
 

@@ -8,6 +8,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/descriptors.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/share.h"
 #include "replica/state/principal.h"
 

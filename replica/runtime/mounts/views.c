@@ -7,6 +7,8 @@
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/core/removed.h"
+#include "replica/state/access/access.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 
 static void wake_owed(void *arg)

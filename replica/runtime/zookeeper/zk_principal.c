@@ -4,6 +4,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/state/access/access.h"
 #include "replica/state/access/share.h"
 #include "replica/state/principal.h"
 #include "replica/zk/refusal.h"

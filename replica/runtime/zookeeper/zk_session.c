@@ -12,6 +12,7 @@
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/state/apply/changes.h"
 #include "replica/zk/refusal.h"
 
 enum { FOUNDING_MS = 3000 }; /* A new member waits a second for an existing ensemble, and then needs an election. */

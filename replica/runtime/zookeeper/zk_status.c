@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/leader/status.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/zk/words.h"
 

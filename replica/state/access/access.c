@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access_internal.h"
 #include "replica/state/base/acl_index.h"
 #include "replica/state/internal.h"
 

@@ -1,5 +1,6 @@
 #include "replica/state/access/acl_mask.h"
 
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 
 bool acl_is_masked(const struct state *state, uint64_t principal, const struct node *node)

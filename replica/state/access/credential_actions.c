@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/state/access/access_internal.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/access/share.h"
 #include "replica/state/internal.h"

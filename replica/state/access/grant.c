@@ -1,4 +1,5 @@
 /* grant.c - checks a request against a principal's grants, and against the modes if it acts as a fixed user. */
+#include "replica/state/access/access_internal.h"
 #include "replica/state/internal.h"
 
 enum { MODE_READ = 04, MODE_WRITE = 02, MODE_SEARCH = 01, MODE_ALL = 07, MODE_STICKY = 01000, MODE_SET_GID = 02000 };

@@ -1,4 +1,5 @@
 /* host_user.c - checks modes for a mount's user, for those names of a file that the mount's kernel has not checked. */
+#include "replica/state/access/access_internal.h"
 #include "replica/state/internal.h"
 
 enum { MODE_WRITE = 02, MODE_SEARCH = 01, MODE_STICKY = 01000 };

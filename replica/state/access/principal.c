@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/access/access_internal.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/internal.h"
 #include "replica/state/record.h"

@@ -1,3 +1,4 @@
+#include "replica/state/access/access_internal.h"
 #include "replica/state/internal.h"
 
 /* A quota limits what is below a directory: not itself, nor its own data. */

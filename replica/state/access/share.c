@@ -1,5 +1,6 @@
 #include "replica/state/access/share.h"
 
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 
 enum share_rank share_rank_of(const struct state *state, uint64_t principal)

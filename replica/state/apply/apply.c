@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "replica/state/access/credentials.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 /* --- the request --- */

@@ -1,4 +1,5 @@
 /* apply_access.c - checks the rights of the session whose entry is being applied, and applies OP_SET_ACL. */
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 int apply_may(const struct apply *apply, const struct node *node, unsigned perms)

@@ -10,6 +10,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/lock.h"
 

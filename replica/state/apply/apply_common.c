@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 void apply_changed(struct apply *apply, struct node *node)

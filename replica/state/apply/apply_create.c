@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "proto/base/number.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/apply/inherit.h"
 #include "replica/state/apply/long_name.h"
 

@@ -1,3 +1,4 @@
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 static int may_delete(const struct node *name, const struct op_delete *op)

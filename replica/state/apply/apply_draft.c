@@ -1,6 +1,7 @@
 /* apply_draft.c - collects the parts of a draft, and applies the request that they belong to. See state.h. */
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/apply/request_fields.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/base/wire.h"

@@ -5,6 +5,7 @@
  * invariant 7). When the oldest name is removed, the znode moves to the position of the next oldest name, and that link
  * node is freed. The name keeps the id of the link node.
  */
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 void apply_take_out(struct apply *apply, struct node *node)

@@ -5,7 +5,9 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/access/share.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/apply/lock_cover.h"
+#include "replica/state/apply/lock_wait.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/lock.h"
 

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 #include "replica/state/record.h"
 

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/apply/inherit.h"
 
 /* One end of a move: the weight that leaves one directory for another. */

@@ -2,6 +2,7 @@
  * apply_reshape.c - turns a znode with the any_kind flag from a file into a directory or back, as its use requires. The
  * kernel of a mount does not accept an inode that changes its type, so a new znode replaces the old one.
  */
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 /* A directory stays a directory once it has had a child, or if it has an attribute that only directories can have. */

@@ -1,5 +1,6 @@
 /* apply_restore.c - applies OP_RESTORE, which recreates a znode as it was in another ensemble. */
 #include "proto/base/number.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 /* Undoes the increment of the parent's cversion, because the restored cversion already counts this child. */

@@ -2,6 +2,7 @@
 
 #include "replica/state/access/credentials.h"
 #include "replica/state/access/share.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/base/acl_index.h"
 #include "replica/state/base/plant.h"
 #include "replica/state/internal.h"

@@ -1,5 +1,6 @@
 /* apply_set.c - what changes one znode in its place: data, attributes, xattrs, policy, quota; and OP_CHECK. */
 #include "proto/base/number.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/base/wire.h"
 #include "replica/state/internal.h"
 

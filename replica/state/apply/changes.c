@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/apply/long_name.h"
 #include "replica/state/internal.h"
 

@@ -1,5 +1,6 @@
 #include "replica/state/apply/inherit.h"
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/apply/long_name.h"
 
 const struct node *inherit_find_backup(const struct apply *apply, const struct node *directory, uint64_t backup_id)

@@ -5,6 +5,7 @@
 #ifndef PACT_STATE_INHERIT_H
 #define PACT_STATE_INHERIT_H
 
+#include "replica/state/access/access_internal.h"
 #include "replica/state/internal.h"
 
 struct inheritance {

@@ -1,6 +1,7 @@
 /* leave.c - turns the state of one ensemble into the initial state of another. */
 #include <string.h>
 
+#include "replica/state/apply/apply.h"
 #include "replica/state/internal.h"
 
 enum { LAST_EPOCH = INT32_MAX }; /* This leaves half of all epochs to the new ensemble. */

@@ -2,6 +2,8 @@
  * waiting.
  *
  * Several readers may search at once, so a search keeps its marks outside the state. */
+#include "replica/state/apply/lock_wait.h"
+
 #include <stdlib.h>
 
 #include "proto/base/memory.h"

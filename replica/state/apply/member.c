@@ -1,6 +1,7 @@
 /* member.c - which data directory speaks for which replica. Begins with state version 2. */
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 /* Where a member of that id is, or would be. */

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/base/membership.h"
 #include "replica/state/internal.h"
 

@@ -2,6 +2,7 @@
  * contain it, and its handler. A kind without a row is invalid. */
 #include <string.h>
 
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
 /* The sender of an entry is exactly one of these. Rights to single znodes are checked by the handlers. */

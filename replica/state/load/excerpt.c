@@ -2,7 +2,9 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
+#include "replica/state/load/loader.h"
 #include "replica/state/load/pager.h"
 
 enum {

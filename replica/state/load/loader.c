@@ -1,11 +1,14 @@
 /* loader.c - a state from the bytes of a snapshot. Nothing in them is trusted: records are checked one by one as they
  * come, and how they fit together at the end. */
+#include "replica/state/load/loader.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/memory.h"
 #include "replica/state/base/wire.h"
 #include "replica/state/load/pager.h"
+#include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
 #include "replica/state/snapshot.h"
 

@@ -3,6 +3,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/base/wire.h"
+#include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
 
 struct pager {

@@ -16,6 +16,7 @@
 
 #include "replica/state/base/spill.h"
 #include "replica/state/internal.h"
+#include "replica/state/load/loader.h"
 
 struct pager_options {
     const struct scratch *scratch;

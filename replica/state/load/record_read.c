@@ -1,4 +1,6 @@
 /* record_read.c - records of a snapshot back into znodes and sessions. Nothing in them is trusted. */
+#include "replica/state/load/record_read.h"
+
 #include "replica/state/base/acl_index.h"
 #include "replica/state/record.h"
 
@@ -6,6 +8,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/access/credentials.h"
+#include "replica/state/apply/apply_internal.h"
 #include "replica/state/base/membership.h"
 #include "replica/state/base/wire.h"
 #include "replica/state/credential/record.h"

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "replica/state/access/access.h"
 #include "replica/state/principal.h"
 #include "replica/state/view.h"
 #include "replica/zk/convert/convert.h"

@@ -9,6 +9,7 @@
 #include "fs/mount/written/request.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/changes.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/files/files.h"
 

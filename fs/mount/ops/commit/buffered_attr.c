@@ -8,6 +8,7 @@
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/inquiry.h"
+#include "replica/state/access/access.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/principal.h"
 

@@ -16,6 +16,7 @@
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
+#include "replica/state/apply/changes.h"
 
 struct first_commit {
     struct call *call;

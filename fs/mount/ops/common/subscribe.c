@@ -1,5 +1,6 @@
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/events/path_units.h"
+#include "replica/view/view_read.h"
 
 bool view_lacks(struct mount *mount, uint64_t id, enum need need)
 {

@@ -10,6 +10,7 @@
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
+#include "replica/state/apply/apply.h"
 
 /* How far a path leads in the view. */
 struct reach {

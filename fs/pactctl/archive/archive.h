@@ -1,0 +1,16 @@
+/* archive.h - the commands that write and read backups and archives. words[0] is the name of the command, and each
+ * returns an exit code. */
+#ifndef PACT_ARCHIVE_ARCHIVE_H
+#define PACT_ARCHIVE_ARCHIVE_H
+
+#include "fs/pactctl/tool/pactctl.h"
+
+int command_backup(struct tool *tool, int count, char **words);
+int command_export(struct tool *tool, int count, char **words);
+int command_import(struct tool *tool, int count, char **words);
+
+/* Reads a backup file, or standard input for "-". The caller frees the state. Returns EXIT_DONE, or prints a message
+ * and returns another exit code. */
+int backup_load(const char *name, struct state **state);
+
+#endif
