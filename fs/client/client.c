@@ -298,8 +298,8 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
         if (full.author.pid == 0)
             full.author = client->author;
         pthread_mutex_lock(&client->mutex);
-        code = learner_submit_parts(client->learner, clock_boot_ms(), parts, count, &full, done, arg, &ticket,
-                                    &client->output);
+        code =
+            learner_submit(client->learner, clock_boot_ms(), parts, count, &full, done, arg, &ticket, &client->output);
         client_carry_out(client);
         client_wake(client);
         pthread_mutex_unlock(&client->mutex);

@@ -402,9 +402,12 @@ int main(int argc, char **argv)
     opterr = 0;
     descriptors_fill_standard();
     signals_mask_end(SIG_UNBLOCK);
-    for (int c; (c = getopt_long(argc, argv, "+" LETTERS, options, NULL)) != -1;) {
-        if (c == '?' || c == OF_COMMANDS)
-            return usage("bad option or missing value: %s; see pactctl --help", argv[optind - 1]);
+    for (int c; (c = option_next(argc, argv, "+" LETTERS, options)) != -1;) {
+        if (c == '?')
+            return usage_if(option_refusal(NULL));
+        if (c == OF_COMMANDS)
+            return usage("%s must follow the command that takes this option; see pactctl --help",
+                         argv[optind - (optarg == argv[optind - 1] ? 2 : 1)]);
         if (take_option(&tool, NULL, c))
             return finish_command(EXIT_DONE);
     }

@@ -60,9 +60,8 @@ enum error {
 #undef X
 };
 
-/* The name ("NO_NODE"), a one-line text and the errno of a code. An unknown code (a newer peer's) gives
- * "UNKNOWN", "unknown error" and EIO. The strings are static. */
-const char *error_name(int code);
+/* A one-line text and the errno of a code. An unknown code (a newer peer's) gives
+ * "unknown error" and EIO. The strings are static. */
 const char *error_text(int code);
 int error_errno(int code);
 

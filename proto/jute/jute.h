@@ -221,7 +221,7 @@ struct zk_reply {
     struct zk_stat stat;       /* create2, createContainer, createTTL, exists, getData, setData, getACL, setACL,
                                   getChildren2, check, reconfig */
     int32_t number;            /* getAllChildrenNumber; addWatch: 0 */
-    struct jute_bytes results; /* multiRead: the encoded results, for writing only. jute_next_result reads them. */
+    struct jute_bytes results; /* multiRead: the encoded results, for writing only. */
 };
 
 /* --- reading --- */
@@ -246,7 +246,6 @@ bool jute_read_connect(struct jute_reader *reader, struct zk_connect *connect);
 bool jute_read_connected(struct jute_reader *reader, struct zk_connected *connected);
 bool jute_read_request_header(struct jute_reader *reader, struct zk_request_header *header);
 bool jute_read_reply_header(struct jute_reader *reader, struct zk_reply_header *header);
-bool jute_read_event(struct jute_reader *reader, struct zk_event *event);
 
 /*
  * These two read the fields of the request or reply of operation `op`, and set all other fields to 0, false or null.
@@ -260,11 +259,6 @@ enum zk_error jute_read_reply(struct jute_reader *reader, int32_t op, struct zk_
  * Returns false at the end. For a malformed or forbidden operation, it returns false and sets `reader->bad`.
  */
 bool jute_next_op(struct jute_reader *reader, int32_t multi, struct zk_request *request);
-/*
- * Reads the next result of a multi or multiRead. For an error, `reply->op` is ZK_OP_ERROR. The results of
- * createContainer and createTTL appear as create2.
- */
-bool jute_next_result(struct jute_reader *reader, struct zk_reply *reply, int32_t *error);
 
 /* These two remove the next item from a list and return it. They return false at the end. */
 bool jute_next_text(struct jute_list *list, struct jute_bytes *text);
@@ -307,9 +301,8 @@ void jute_write_request(struct jute_writer *writer, const struct zk_request *req
 void jute_write_reply(struct jute_writer *writer, const struct zk_reply *reply);
 
 /*
- * Write a multi or multiRead as its operations followed by jute_write_multi_end, and its reply as the results likewise.
+ * Write the reply to a multi or multiRead as its results, followed by jute_write_multi_end.
  */
-void jute_write_op(struct jute_writer *writer, const struct zk_request *request);
 void jute_write_result(struct jute_writer *writer, const struct zk_reply *reply);
 void jute_write_failure(struct jute_writer *writer, int32_t error); /* `error` may be 0. */
 void jute_write_multi_end(struct jute_writer *writer);

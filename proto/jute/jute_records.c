@@ -80,11 +80,6 @@ bool jute_read_reply_header(struct jute_reader *reader, struct zk_reply_header *
     return read_fields(reader, jute_reply_header_fields, header);
 }
 
-bool jute_read_event(struct jute_reader *reader, struct zk_event *event)
-{
-    return read_fields(reader, jute_event_fields, event);
-}
-
 #define NO_BYTES                                                                                                       \
     {                                                                                                                  \
         NULL, -1                                                                                                       \
@@ -148,23 +143,6 @@ bool jute_next_op(struct jute_reader *reader, int32_t multi, struct zk_request *
     if (!jute_multi_has(multi, head.op))
         return reader_fail(reader);
     return jute_read_request(reader, head.op, request) == ZK_OK;
-}
-
-bool jute_next_result(struct jute_reader *reader, struct zk_reply *reply, int32_t *error)
-{
-    struct jute_multi_head head = {0};
-    *reply = no_reply;
-    *error = ZK_OK;
-    if (!read_multi_head(reader, &head))
-        return false;
-    reply->op = head.op;
-    if (head.op == ZK_OP_ERROR)
-        *error = jute_read_int(reader);
-    else if (jute_multi_has(ZK_OP_MULTI, head.op) || jute_multi_has(ZK_OP_MULTI_READ, head.op))
-        read_fields(reader, jute_result_fields(head.op), reply);
-    else
-        reader_fail(reader);
-    return !reader->bad;
 }
 
 /* --- writing --- */
@@ -259,12 +237,6 @@ void jute_write_reply(struct jute_writer *writer, const struct zk_reply *reply)
 static void write_multi_head(struct jute_writer *writer, int32_t op, bool done, int32_t error)
 {
     write_fields(writer, jute_multi_head_fields, &(struct jute_multi_head){op, done, error});
-}
-
-void jute_write_op(struct jute_writer *writer, const struct zk_request *request)
-{
-    write_multi_head(writer, request->op, false, -1);
-    jute_write_request(writer, request);
 }
 
 void jute_write_result(struct jute_writer *writer, const struct zk_reply *reply)

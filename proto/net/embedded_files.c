@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "proto/os/replace_file.h"
+
 int embedded_failure(char *text, size_t text_len, const char *path)
 {
     snprintf(text, text_len, "%s: %s", path, strerror(errno));
@@ -56,11 +58,11 @@ static int write_line(const char *directory, const char *name, const char *line,
     if (fd < 0)
         return embedded_failure(text, text_len, fresh);
     ssize_t len = (ssize_t)strlen(line);
-    bool written = write(fd, line, (size_t)len) == len && fsync(fd) == 0;
+    errno = ENOSPC; /* A short write sets no errno. */
+    const int error = write(fd, line, (size_t)len) == len ? replace_with(fd, AT_FDCWD, fresh, path) : errno;
     close(fd);
-    if (!written || rename(fresh, path) != 0)
-        return embedded_failure(text, text_len, path);
-    return ERR_OK;
+    errno = error;
+    return error == 0 ? ERR_OK : embedded_failure(text, text_len, path);
 }
 
 int embedded_write_address(const char *directory, uint16_t port, char *text, size_t text_len)

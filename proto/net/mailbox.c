@@ -11,7 +11,6 @@
 
 struct mailbox {
     int socket;
-    uint16_t number;
     struct addresses bound;
     int endpoints[RESOLVER_PLACES]; /* nanomsg's, one for each of `bound`; -1: to be bound again */
     struct limiter *limiter;        /* NULL: /proc is missing */
@@ -80,7 +79,7 @@ int mailbox_open(const char *address, struct mailbox **to, char *text, size_t te
         free(mailbox);
         return err;
     }
-    err = address_listen(address, listen_at, mailbox, &mailbox->number, text, text_len);
+    err = address_listen(address, listen_at, mailbox, &(uint16_t){0}, text, text_len);
     if (err != ERR_OK) {
         mailbox_close(mailbox);
         return err;
@@ -98,11 +97,6 @@ void mailbox_close(struct mailbox *mailbox)
     socket_close(mailbox->socket);
     limiter_free(mailbox->limiter);
     free(mailbox);
-}
-
-uint16_t mailbox_number(const struct mailbox *mailbox)
-{
-    return mailbox->number;
 }
 
 /* --- receiving --- */

@@ -17,8 +17,7 @@ struct mailbox;
  * On error the text says why. On success the text is untouched, or warns that /proc is missing. */
 int mailbox_open(const char *address, struct mailbox **to, char *text, size_t text_len);
 void mailbox_close(struct mailbox *mailbox);
-uint16_t mailbox_number(const struct mailbox *mailbox); /* the port */
-int mailbox_fd(const struct mailbox *mailbox);          /* It is readable while messages wait. Never read it. */
+int mailbox_fd(const struct mailbox *mailbox); /* It is readable while messages wait. Never read it. */
 
 /* Returns false if no message waits. The message is valid until the next call. */
 bool mailbox_next(struct mailbox *mailbox, const uint8_t **message, size_t *len);

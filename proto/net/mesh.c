@@ -91,11 +91,6 @@ void mesh_set_keys(struct mesh *mesh, const struct link_keys *keys, uint64_t now
         member_set_keys(mesh->members[i], keys);
 }
 
-uint16_t mesh_number(const struct mesh *mesh)
-{
-    return mailbox_number(mesh->mailbox);
-}
-
 int mesh_fd(const struct mesh *mesh)
 {
     return mailbox_fd(mesh->mailbox);
@@ -219,12 +214,6 @@ void mesh_set_patience(struct mesh *mesh, uint64_t patience_ms)
 {
     for (size_t i = 0; i < mesh->count; i++)
         link_set_patience(mesh->members[i]->link, patience_ms);
-}
-
-bool mesh_is_up(const struct mesh *mesh, uint32_t peer)
-{
-    const struct member *member = member_of(mesh, peer);
-    return member != NULL && member->up;
 }
 
 bool mesh_is_mute(const struct mesh *mesh, uint32_t peer)

@@ -54,8 +54,7 @@ int mesh_add(struct mesh *mesh, const struct mesh_peer *peer, char *text, size_t
 void mesh_remove(struct mesh *mesh, uint32_t peer); /* one that there is not is none */
 /* As link_set_keys, for all peers. Not in a callback. */
 void mesh_set_keys(struct mesh *mesh, const struct link_keys *keys, uint64_t now_ms);
-uint16_t mesh_number(const struct mesh *mesh); /* the port it listens on */
-int mesh_fd(const struct mesh *mesh);          /* poll for reading; never read it */
+int mesh_fd(const struct mesh *mesh); /* poll for reading; never read it */
 /* As port_run. */
 uint64_t mesh_run(struct mesh *mesh, uint64_t now_ms, size_t budget, bool *more);
 
@@ -68,7 +67,6 @@ void mesh_flush(struct mesh *mesh, uint64_t now_ms);
 size_t mesh_queued_bytes(const struct mesh *mesh, uint32_t peer);
 struct link_load mesh_load(const struct mesh *mesh, uint32_t peer); /* All is 0 for an unknown peer. */
 void mesh_set_patience(struct mesh *mesh, uint64_t patience_ms);    /* As link_set_patience, for the present peers. */
-bool mesh_is_up(const struct mesh *mesh, uint32_t peer);
 /* For seconds it has taken connections and opened no link: it may not know this replica, or not reach it. */
 bool mesh_is_mute(const struct mesh *mesh, uint32_t peer);
 /* Resets the link, without down(); it opens again by itself. */

@@ -38,11 +38,6 @@ size_t file_limit_record(const struct state *state, uint8_t to[FILE_LIMIT_RECORD
 
 /* --- drafts --- */
 
-uint64_t state_draft_bytes(const struct state *state)
-{
-    return state->draft_bytes;
-}
-
 static uint64_t reserved_bytes(const struct draft *draft)
 {
     return draft->refusal == ERR_OK ? draft->size : 0;

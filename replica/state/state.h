@@ -306,9 +306,6 @@ uint64_t state_file_limit(const struct state *state);
 /* Returns whether a znode's data may go from one size to another. Data above the limit may stay as large, or shrink. */
 bool state_file_fits(const struct state *state, uint64_t size_before, uint64_t size_after);
 
-/* Returns the bytes that all drafts have reserved. */
-uint64_t state_draft_bytes(const struct state *state);
-
 /* --- locks --- */
 
 struct lock_info {

@@ -59,7 +59,6 @@ struct subscriptions *subscriptions_new(void);
 void subscriptions_free(struct subscriptions *subscriptions); /* All subscribers must have been freed. */
 /* Returns the collector to pass to state_watch before each entry. */
 struct touches *subscriptions_touches(struct subscriptions *subscriptions);
-size_t subscriptions_count(const struct subscriptions *subscriptions); /* of all subscribers together */
 
 /*
  * Creates a subscriber that also receives the results of the requests of `session`, unless that is 0. `version` is the

@@ -34,11 +34,6 @@ struct touches *subscriptions_touches(struct subscriptions *subscriptions)
     return &subscriptions->touches;
 }
 
-size_t subscriptions_count(const struct subscriptions *subscriptions)
-{
-    return subscriptions->count;
-}
-
 struct subscribed_node *subscribed_node_find(const struct subscriptions *subscriptions, uint64_t id)
 {
     struct subscribed_node *subscribed;

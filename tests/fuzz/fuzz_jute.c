@@ -2,6 +2,7 @@
  * each decoded record must encode to the same record. The first byte chooses requests or replies. Frames follow, each
  * with its length. tests/fuzz/seeds_jute.c makes the seeds. */
 #include "proto/jute/jute.h"
+#include "tests/support/jute_multi.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -85,15 +86,10 @@ static void take_request(struct jute_reader *reader)
 static void take_reply(struct jute_reader *reader)
 {
     struct zk_reply_header header;
-    struct zk_event event;
     struct zk_reply reply;
     int32_t error;
     if (!jute_read_reply_header(reader, &header) || header.error != ZK_OK)
         return;
-    if (header.xid == ZK_XID_EVENT) {
-        jute_read_event(reader, &event);
-        return;
-    }
     /* A real client remembers the opcode of its request. Here the xid stands for the opcode. */
     if (jute_read_reply(reader, header.xid, &reply) != ZK_OK)
         return;

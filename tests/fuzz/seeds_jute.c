@@ -1,6 +1,7 @@
 /* seeds_jute tests/fuzz/corpus/fuzz_jute - writes the seeds of fuzz_jute into that directory. Each operation gets one
  * seed with a client's requests, and one with the replies. */
 #include "proto/jute/jute.h"
+#include "tests/support/jute_multi.h"
 
 #include <stdio.h>
 #include <stdlib.h>

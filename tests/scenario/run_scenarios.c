@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/error_name.h"
 #include "tests/support/zab_tale.h"
 
 enum { LINE = 512, WORDS = 32, TRACE = 1 << 20 };

@@ -11,6 +11,7 @@
 #include "tests/sim/linearizable.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/zk.h"
+#include "tests/support/error_name.h"
 
 #define LLU(x) ((unsigned long long)(x))
 

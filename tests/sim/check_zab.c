@@ -7,6 +7,7 @@
 #include "tests/sim/server.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/view.h"
+#include "tests/support/error_name.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -6,6 +6,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/apply/split.h"
+#include "replica/state/internal.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/wrap.h"
@@ -233,8 +234,8 @@ void drafts_applied(struct cluster *cluster, const struct changes *changes)
         drafts->open[i] = drafts->open[--drafts->count];
         cluster->outcome->counts.cut_drafts++;
     }
-    if (state_draft_bytes(check_state(cluster)) > bytes)
+    if (check_state(cluster)->draft_bytes > bytes)
         violated(cluster, "Leftover",
                  "drafts take %" PRIu64 " bytes at %" PRIx64 ", but only %" PRIu64 " are under way",
-                 state_draft_bytes(check_state(cluster)), check_committed(cluster), bytes);
+                 check_state(cluster)->draft_bytes, check_committed(cluster), bytes);
 }

@@ -10,6 +10,7 @@
 #include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"
 #include "tests/sim/wrap.h"
+#include "tests/support/error_name.h"
 
 WRAP(members_change);
 

@@ -9,6 +9,7 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/replica.h"
 #include "tests/sim/members.h"
+#include "tests/support/error_name.h"
 
 /* --- running --- */
 

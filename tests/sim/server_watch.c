@@ -9,6 +9,7 @@
 #include "replica/runtime/leader/predict.h"
 #include "replica/runtime/mounts/views.h"
 #include "tests/sim/wrap.h"
+#include "tests/support/error_name.h"
 
 WRAP(zab_new);
 WRAP(zab_step);

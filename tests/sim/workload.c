@@ -10,6 +10,7 @@
 #include "tests/sim/members.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/tree.h"
+#include "tests/support/error_name.h"
 
 enum { PREDICTED_WORDS = 40 }; /* The leader tries a write of this size before it logs it (predict.h). */
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "proto/jute/jute.h"
+#include "tests/support/jute_multi.h"
 
 enum {
     PING_MS = CROWD_TIMEOUT_MS / 3,

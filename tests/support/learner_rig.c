@@ -167,13 +167,13 @@ int rig_submit(struct rig *rig, const char *request, struct answer *answer)
 {
     uint64_t ticket;
     *answer = (struct answer){0};
-    return learner_submit(rig->learner, rig->now_ms, (struct bytes){request, strlen(request)},
+    return learner_submit(rig->learner, rig->now_ms, &(struct bytes){request, strlen(request)}, 1,
                           &(struct client_terms){0}, rig_note, answer, &ticket, &rig->output);
 }
 
 void rig_applied(struct rig *rig, uint64_t session, uint64_t number, bool none)
 {
-    struct entry entry = {.zxid = learner_applied_zxid(rig->learner) + 1, .session = session, .number = number};
+    struct entry entry = {.zxid = applied_by(rig->learner) + 1, .session = session, .number = number};
     entry.stamp_ns = (int64_t)(10 * entry.zxid);
     struct result result = {.none = none, .zxid = entry.zxid, .id = number};
     learner_applied(rig->learner, rig->now_ms, &entry, &result, &rig->output);
@@ -184,4 +184,11 @@ int rig_state_of(const struct rig *rig)
     struct client_info info;
     learner_info(rig->learner, rig->now_ms, &info);
     return (int)info.state;
+}
+
+uint64_t applied_by(const struct learner *learner)
+{
+    struct client_info info;
+    learner_info(learner, 0, &info);
+    return info.applied;
 }

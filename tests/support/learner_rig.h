@@ -62,4 +62,6 @@ int rig_submit(struct rig *rig, const char *request, struct answer *answer);
 void rig_applied(struct rig *rig, uint64_t session, uint64_t number, bool none);
 int rig_state_of(const struct rig *rig);
 
+uint64_t applied_by(const struct learner *learner); /* a zxid */
+
 #endif

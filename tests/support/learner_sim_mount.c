@@ -139,7 +139,7 @@ void sim_submit(struct sim *sim)
     struct sim_asked *asked = &sim->asked[sim->asked_count];
     int len = snprintf(text, sizeof text, "r%d-", sim->asked_count++);
     struct bytes request = {text, (size_t)len + 1}; /* with its NUL: the model reads it as a string */
-    int code = learner_submit(sim->learner, sim->now_ms, request, &(struct client_terms){0}, completed, asked,
+    int code = learner_submit(sim->learner, sim->now_ms, &request, 1, &(struct client_terms){0}, completed, asked,
                               &asked->ticket, &sim->output);
     if (code != ERR_OK)
         completed(asked, &(struct result){.code = code});

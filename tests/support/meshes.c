@@ -1,4 +1,5 @@
 #include "tests/support/meshes.h"
+#include "proto/net/mesh_internal.h"
 #include "tests/support/ports.h"
 
 #include <fcntl.h>
@@ -222,4 +223,12 @@ void meshes_turn_for(uint64_t ms)
     const uint64_t end_ms = loop_now_ms() + ms;
     while (loop_now_ms() < end_ms)
         meshes_turn();
+}
+
+bool mesh_is_up(const struct mesh *mesh, uint32_t peer)
+{
+    for (size_t i = 0; i < mesh->count; i++)
+        if (mesh->members[i]->id == peer)
+            return mesh->members[i]->up;
+    return false;
 }

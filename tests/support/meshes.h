@@ -45,6 +45,7 @@ void meshes_spawn(uint32_t id);
 void meshes_kill(uint32_t id); /* -9 */
 void meshes_main(int argc, char **argv);
 
+bool mesh_is_up(const struct mesh *mesh, uint32_t peer);
 bool meshes_all_up(void);               /* of those in this process */
 bool meshes_up(uint32_t a, uint32_t b); /* both ends */
 /* Messages that came out of order at any of them, and links that went down. */

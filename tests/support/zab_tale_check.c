@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/error_name.h"
 #include "tests/support/zab_tale.h"
 
 void tale_wrong(struct tale *tale, const char *format, ...)

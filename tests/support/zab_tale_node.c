@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/support/error_name.h"
 #include "tests/support/zab_tale.h"
 
 enum { BATCH = 4 }; /* entries in one message */

@@ -1,6 +1,7 @@
 /* The table of errors: every code has a name, a text and an errno, and keeps its number, as it is part of the wire
  * and log formats. */
 #include "proto/base/errors.h"
+#include "tests/support/error_name.h"
 
 #include <limits.h>
 #include <setjmp.h>

@@ -1,6 +1,7 @@
 /* Tests ZooKeeper's records: the bytes that real clients and servers write, a round trip of each operation, and records
  * that are cut off or have a wrong length. */
 #include "proto/jute/jute.h"
+#include "tests/support/jute_multi.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -300,8 +300,8 @@ static void what_is_gathered_is_not_withdrawn(void **unused)
         static struct answer answers[LEARNER_GATHER_FROM + 2];
         uint64_t tickets[LEARNER_GATHER_FROM + 2], number = 0;
         for (unsigned i = 0; i < LEARNER_GATHER_FROM + 2; i++)
-            assert_int_equal(learner_submit(rig.learner, rig.now_ms, (struct bytes){"x", 1}, &(struct client_terms){0},
-                                            rig_note, &answers[i], &tickets[i], &rig.output),
+            assert_int_equal(learner_submit(rig.learner, rig.now_ms, &(struct bytes){"x", 1}, 1,
+                                            &(struct client_terms){0}, rig_note, &answers[i], &tickets[i], &rig.output),
                              ERR_OK);
         while (number < LEARNER_GATHER_FROM)
             expect_submit(&rig, ++number, 1, "x");
@@ -367,11 +367,11 @@ static void withdrawing(void **unused)
     struct rig rig = rig_attached();
     struct answer sent, unsent, other;
     uint64_t ticket, sent_ticket;
-    assert_int_equal(learner_submit(rig.learner, rig.now_ms, (struct bytes){"a", 1}, &(struct client_terms){0},
+    assert_int_equal(learner_submit(rig.learner, rig.now_ms, &(struct bytes){"a", 1}, 1, &(struct client_terms){0},
                                     rig_note, &sent, &sent_ticket, &rig.output),
                      ERR_OK);
     rig_down(&rig);
-    assert_int_equal(learner_submit(rig.learner, rig.now_ms, (struct bytes){"b", 1}, &(struct client_terms){0},
+    assert_int_equal(learner_submit(rig.learner, rig.now_ms, &(struct bytes){"b", 1}, 1, &(struct client_terms){0},
                                     rig_note, &unsent, &ticket, &rig.output),
                      ERR_OK);
     rig_submit(&rig, "c", &other);

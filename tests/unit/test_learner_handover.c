@@ -31,7 +31,7 @@ static struct rig rig_at_work(struct answer answers[3])
         const struct client_terms terms = {.tag = 11 + i};
         uint64_t ticket;
         answers[i] = (struct answer){0};
-        assert_int_equal(learner_submit(rig.learner, rig.now_ms, (struct bytes){requests[i], 1}, &terms, rig_note,
+        assert_int_equal(learner_submit(rig.learner, rig.now_ms, &(struct bytes){requests[i], 1}, 1, &terms, rig_note,
                                         &answers[i], &ticket, &rig.output),
                          ERR_OK);
         expect_submit(&rig, i + 1, 1, requests[i]);
@@ -116,7 +116,7 @@ static void nothing_older_is_followed(bool lost)
     struct rig first = rig_at_work(answers);
     for (uint64_t number = 1; number <= 3; number++)
         rig_applied(&first, SESSION, number, false);
-    const uint64_t shown = learner_applied_zxid(first.learner);
+    const uint64_t shown = applied_by(first.learner);
     if (lost) {
         rig_hear(&first, (struct message){.kind = MESSAGE_REFUSED, .refused = {.code = ERR_SESSION_EXPIRED}});
         expect_state(&first, CLIENT_EXPIRED, SESSION);

@@ -27,8 +27,8 @@ static struct rig begin_request(struct answer *answer, uint64_t *ticket)
     handover.session = 0;
     struct rig rig = connect_rig();
     *answer = (struct answer){0};
-    assert_int_equal(learner_submit_parts(rig.learner, rig.now_ms, requests, 4, &(struct client_terms){.tag = TAG},
-                                          rig_note, answer, ticket, &rig.output),
+    assert_int_equal(learner_submit(rig.learner, rig.now_ms, requests, 4, &(struct client_terms){.tag = TAG}, rig_note,
+                                    answer, ticket, &rig.output),
                      ERR_OK);
     expect_submit(&rig, 1, 1, "p1");
     expect_submit(&rig, 2, 1, "p2");
@@ -79,8 +79,8 @@ static void expect_flights(uint64_t trip_ms, const uint64_t expected[4])
         requests[i] = (struct bytes){"p", 1};
     handover.session = 0;
     struct rig rig = connect_rig();
-    learner_submit_parts(rig.learner, rig.now_ms, requests, 64, &(struct client_terms){0}, rig_note, &answer, &ticket,
-                         &rig.output);
+    learner_submit(rig.learner, rig.now_ms, requests, 64, &(struct client_terms){0}, rig_note, &answer, &ticket,
+                   &rig.output);
     for (uint64_t round = 0, sent = count_submits(&rig); round < 4; round++) {
         assert_int_equal(sent - answered, expected[round]);
         rig.now_ms += trip_ms;
@@ -102,7 +102,7 @@ static void submit_overtaking(struct rig *rig, struct answer *answer)
 {
     uint64_t ticket;
     *answer = (struct answer){0};
-    assert_int_equal(learner_submit(rig->learner, rig->now_ms, (struct bytes){"quick", 5},
+    assert_int_equal(learner_submit(rig->learner, rig->now_ms, &(struct bytes){"quick", 5}, 1,
                                     &(struct client_terms){.overtakes = true}, rig_note, answer, &ticket, &rig->output),
                      ERR_OK);
 }

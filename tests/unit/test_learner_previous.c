@@ -212,7 +212,7 @@ static int submit_on(struct rig *rig, const struct client_terms *terms, struct a
 {
     uint64_t ticket;
     *answer = (struct answer){0};
-    return learner_submit(rig->learner, rig->now_ms, (struct bytes){"a", 1}, terms, rig_note, answer, &ticket,
+    return learner_submit(rig->learner, rig->now_ms, &(struct bytes){"a", 1}, 1, terms, rig_note, answer, &ticket,
                           &rig->output);
 }
 

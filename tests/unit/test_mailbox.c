@@ -3,6 +3,7 @@
 #include "proto/net/mailbox.h"
 #include "proto/os/descriptors.h"
 #include "tests/support/loop.h"
+#include "tests/support/ports.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -27,13 +28,17 @@
 enum { GREETING_BYTES = 8, FEW_DESCRIPTORS = 512 };
 
 static struct mailbox *mailbox;
+static uint16_t port_number;
 static unsigned messages;
 static size_t last_len;
 static struct rlimit usual;
 
-static void open_at(const char *address)
+static void open_at(const char *host)
 {
-    char text[256] = "";
+    char address[32], text[256] = "";
+    hold_address(address, sizeof address);
+    port_number = port_in(address);
+    snprintf(address, sizeof address, "%s:%u", host, port_number);
     assert_int_equal(mailbox_open(address, &mailbox, text, sizeof text), ERR_OK);
     assert_string_equal(text, "");
     messages = 0;
@@ -81,7 +86,7 @@ static int new_socket(void)
 static bool connects(int fd)
 {
     const struct sockaddr_in at = {
-        .sin_family = AF_INET, .sin_port = htons(mailbox_number(mailbox)), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        .sin_family = AF_INET, .sin_port = htons(port_number), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     return connect(fd, (const struct sockaddr *)&at, sizeof at) == 0;
 }
 
@@ -150,7 +155,7 @@ static void close_all(const int *fds, size_t count)
 static void a_message_that_is_too_long_ends_its_connection_alone(void **state)
 {
     (void)state;
-    open_at("127.0.0.1:0");
+    open_at("127.0.0.1");
     const int fds[] = {join(), join()};
     deliver(fds[0], 0);
     deliver(fds[0], MAILBOX_MESSAGE_BYTES);
@@ -189,7 +194,7 @@ static void the_most_silent_connections_make_room(void **state)
         print_message("too few open files are allowed, so a lower bound applies\n");
         skip();
     }
-    open_at("127.0.0.1:0");
+    open_at("127.0.0.1");
     crowd_in(LIMIT_PEER_CONNECTIONS);
 }
 
@@ -197,7 +202,7 @@ static void connections_take_a_quarter_of_few_descriptors(void **state)
 {
     (void)state;
     allow_descriptors(FEW_DESCRIPTORS);
-    open_at("127.0.0.1:0");
+    open_at("127.0.0.1");
     crowd_in(FEW_DESCRIPTORS / 4);
 }
 
@@ -209,7 +214,7 @@ static void no_connection_is_left_waiting_when_descriptors_run_out(void **state)
     int waiting[WAITING], taken[FEW_DESCRIPTORS];
     size_t count = 0;
     allow_descriptors(FEW_DESCRIPTORS);
-    open_at("127.0.0.1:0");
+    open_at("127.0.0.1");
     const int live = join();
     deliver(live, 4);
     for (size_t i = 0; i < WAITING; i++)
@@ -255,7 +260,7 @@ static void assert_probed(int fd)
 static void the_kernel_probes_idle_connections(void **state)
 {
     (void)state;
-    open_at("127.0.0.1:0");
+    open_at("127.0.0.1");
     const int fd = join();
     assert_probed(fd);
     close(fd);
@@ -277,7 +282,7 @@ static void connections_that_are_reset_take_bounded_memory(void **state)
 {
     (void)state;
     enum { CONNECTION_BYTES = 5000, BATCH = 64 };
-    open_at("127.0.0.1:0");
+    open_at("127.0.0.1");
     const size_t before = mallinfo2().uordblks;
     const int first = join();
     size_t count = 0;
@@ -300,8 +305,8 @@ static void a_port_that_is_taken_is_refused(void **state)
     (void)state;
     char address[32], text[256];
     struct mailbox *second;
-    open_at("127.0.0.1:0");
-    snprintf(address, sizeof address, "127.0.0.1:%u", mailbox_number(mailbox));
+    open_at("127.0.0.1");
+    snprintf(address, sizeof address, "127.0.0.1:%u", port_number);
     assert_int_equal(mailbox_open(address, &second, text, sizeof text), ERR_BUSY);
     assert_non_null(strstr(text, address));
 }
@@ -325,7 +330,7 @@ static void all_addresses_include_ipv4_whatever_the_sysctl_says(void **state)
         skip();
     }
     assert_int_equal(error, 0);
-    open_at("[::]:0");
+    open_at("[::]");
     fd = join();
     deliver(fd, 4);
     assert_probed(fd);

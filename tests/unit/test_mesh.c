@@ -30,7 +30,7 @@ static void an_ensemble_of_one_has_nobody_to_talk_to(void **state)
 {
     (void)state;
     meshes_start(1, &loop_no_keys);
-    assert_int_not_equal(mesh_number(meshes[1].mesh), 0);
+    assert_false(mesh_is_up(meshes[1].mesh, 1));
     meshes_turn_for(20);
     meshes_stop();
 }

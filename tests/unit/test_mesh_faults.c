@@ -4,6 +4,7 @@
 #include "proto/net/mesh_internal.h"
 #include "tests/support/keys.h"
 #include "tests/support/meshes.h"
+#include "tests/support/ports.h"
 #include "tests/support/timed.h"
 
 #include <arpa/inet.h>
@@ -435,7 +436,7 @@ static void strangers_do_not_disturb(void **state)
     for (unsigned i = 0; i < 300; i++) {
         const uint32_t from = 1 + i % 4, to = 1 + i % 3; /* 4 is nobody */
         close(open_fds[i % 32]);
-        open_fds[i % 32] = send_noise(mesh_number(meshes[to].mesh), from, to, i);
+        open_fds[i % 32] = send_noise(port_in(meshes[to].address), from, to, i);
         for (uint32_t a = 1; a <= 3; a++)
             for (uint32_t b = 1; b <= 3; b++)
                 if (a != b)

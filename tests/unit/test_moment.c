@@ -12,6 +12,7 @@
 
 #include "proto/base/errors.h"
 #include "proto/os/clock.h"
+#include "tests/support/error_name.h"
 
 #define SECOND   INT64_C(1000000000)
 #define LEAP_DAY (1709164800 * SECOND) /* 2024-02-29T00:00:00Z */

@@ -2,6 +2,7 @@
 #include "proto/net/mailbox.h"
 #include "proto/net/socket.h"
 #include "tests/support/loop.h"
+#include "tests/support/ports.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -93,10 +94,11 @@ static void survive_accept(int number)
 {
     struct mailbox *mailbox;
     struct address address;
+    char held[32];
+    hold_address(held, sizeof held);
     make_fail(SCMP_SYS(accept4), number);
-    REQUIRE(mailbox_open("127.0.0.1:0", &mailbox, text, sizeof text) == ERR_OK);
-    snprintf(text, sizeof text, "127.0.0.1:%u", mailbox_number(mailbox));
-    REQUIRE(address_resolve(text, &address) == ERR_OK);
+    REQUIRE(mailbox_open(held, &mailbox, text, sizeof text) == ERR_OK);
+    REQUIRE(address_resolve(held, &address) == ERR_OK);
     const long before_ms = other_threads_ms();
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
     REQUIRE(connect(fd, (const struct sockaddr *)&address.at, address.len) == 0);

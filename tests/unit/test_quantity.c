@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "proto/base/errors.h"
+#include "tests/support/error_name.h"
 
 #define COUNT(rows) (sizeof(rows) / sizeof *(rows))
 #define REFUSED     UINT64_C(7) /* A refusal must leave this value as it is. */

@@ -14,6 +14,7 @@
 #include "replica/state/view.h"
 #include "replica/view/query_result.h"
 #include "replica/view/view_read.h"
+#include "tests/support/error_name.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"

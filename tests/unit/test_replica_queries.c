@@ -13,6 +13,7 @@
 
 #include "fs/client/client.h"
 #include "replica/view/query_result.h"
+#include "tests/support/error_name.h"
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 

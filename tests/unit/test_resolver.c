@@ -3,6 +3,7 @@
 #include "fs/client/servers.h"
 #include "proto/net/address.h"
 #include "tests/support/meshes.h"
+#include "tests/support/ports.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -123,7 +124,7 @@ static void a_mesh_works_while_a_new_peer_is_looked_up(void **state)
     count_only("peer.test");
     meshes_start(3, &loop_no_keys);
     UNTIL_MESH(meshes_all_up());
-    snprintf(address, sizeof address, "peer.test:%u", mesh_number(meshes[3].mesh));
+    snprintf(address, sizeof address, "peer.test:%u", port_in(meshes[3].address));
     mesh_remove(meshes[1].mesh, 3);
     reply_with(silent);
     assert_int_equal(mesh_add(meshes[1].mesh, &(struct mesh_peer){3, address}, text, sizeof text), ERR_OK);

@@ -9,6 +9,7 @@
 #include "proto/codec.h"
 #include "replica/state/access/access.h"
 #include "replica/state/apply/split.h"
+#include "replica/state/internal.h"
 #include "replica/state/load/loader.h"
 #include "replica/state/tree_limit.h"
 #include "replica/view/subscriptions.h"
@@ -141,11 +142,11 @@ static void the_largest_file_is_one_change(void **state)
     assert_int_equal(story->changes.count, 0);
     expect_data(story->state, "f", noise, LARGE);
     story_reload(story);
-    assert_true(state_draft_bytes(story->state) > LIMIT_FILE_BYTES);
+    assert_true(story->state->draft_bytes > LIMIT_FILE_BYTES);
     assert_int_equal(apply_range(story, writing("f", edits, 2), -1, -1), ERR_OK);
     assert_int_equal(story->changes.count, 1);
     assert_int_equal(story_stat(story, "f").version, 1);
-    assert_int_equal(state_draft_bytes(story->state), 0);
+    assert_int_equal(story->state->draft_bytes, 0);
     story_reload(story);
     expect_data(story->state, "f", noise + 1, LIMIT_FILE_BYTES);
     assert_int_equal(apply_all(story, writing("f", &(struct edit){EDIT_APPEND, 0, {"x", 1}}, 1)), ERR_TOO_BIG);
@@ -216,9 +217,9 @@ static void a_draft_that_is_not_finished_leaves_nothing(void **state)
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
         assert_int_equal(apply_range(story, request, 1, -1), ERR_INVALID);
         assert_int_equal(apply_range(story, request, 0, 2), ERR_OK);
-        assert_true(state_draft_bytes(story->state) > LARGE);
+        assert_true(story->state->draft_bytes > LARGE);
         apply_one(story, &endings[i]);
-        assert_int_equal(state_draft_bytes(story->state), 0);
+        assert_int_equal(story->state->draft_bytes, 0);
         assert_int_equal(state_nodes(story->state), 1);
     }
     const uint64_t client = client_session(story, 2, "ip:10.0.0.1");
@@ -227,7 +228,7 @@ static void a_draft_that_is_not_finished_leaves_nothing(void **state)
     apply_one(story,
               &(struct request){.kind = OP_TAKE_SESSION, .take_session = {client, 5000, {"ip:10.0.0.2", 12}, 1}});
     assert_int_equal(story->result.code, ERR_OK);
-    assert_int_equal(state_draft_bytes(story->state), 0);
+    assert_int_equal(story->state->draft_bytes, 0);
 }
 
 static void a_request_beside_a_draft_leaves_the_draft(void **state)
@@ -240,7 +241,7 @@ static void a_request_beside_a_draft_leaves_the_draft(void **state)
     assert_int_equal(apply_one(story, &small), ERR_EXISTS);
     assert_int_equal(apply_range(story, creation("f", LARGE), 3, -1), ERR_OK);
     expect_data(story->state, "f", noise, LARGE);
-    assert_int_equal(state_draft_bytes(story->state), 0);
+    assert_int_equal(story->state->draft_bytes, 0);
 }
 
 static void a_snapshot_has_the_draft_of_its_moment(void **state)
@@ -336,7 +337,7 @@ static void grants_and_quotas_hold_for_drafts(void **state)
     set_limits(story, (struct op_set_limits){.mask = LIMITS_TREE, .tree_bytes = 3 * (uint64_t)LIMIT_FILE_BYTES});
     grant_session(story, 2, "reader", false);
     assert_int_equal(apply_range(story, creation("d/f", LARGE), 0, 0), ERR_ACCESS);
-    assert_int_equal(state_draft_bytes(story->state), 0);
+    assert_int_equal(story->state->draft_bytes, 0);
     grant_session(story, 3, "writer", true);
     assert_int_equal(apply_all(story, creation("f", LARGE)), ERR_ACCESS);
     assert_int_equal(apply_all(story, creation("d/f", LARGE + 1)), ERR_QUOTA);

@@ -11,6 +11,7 @@
 #include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 #include "replica/state/tree_limit.h"
+#include "tests/support/error_name.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_client.h"
 #include "tests/support/state_workload.h"

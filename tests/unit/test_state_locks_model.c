@@ -12,6 +12,7 @@
 #include "replica/state/apply/apply.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/effort.h"
+#include "tests/support/error_name.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_check.h"
 #include "tests/support/state_model.h"

@@ -10,6 +10,7 @@
 
 #include "replica/state/apply/apply.h"
 #include "tests/support/effort.h"
+#include "tests/support/error_name.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_model.h"
 #include "tests/support/state_workload.h"

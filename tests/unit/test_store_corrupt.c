@@ -3,6 +3,7 @@
  * never a wrong content. A refusal changes nothing. Damage in what only the history needs shortens the history. */
 #include "replica/store/format.h"
 #include "tests/support/effort.h"
+#include "tests/support/error_name.h"
 #include "tests/support/store_model.h"
 #include "tests/support/store_rig.h"
 

@@ -2,6 +2,7 @@
  * was not yet synced is withdrawn, and all goes on when there is space. Failing: nothing is acknowledged, the store
  * refuses everything from then on, and a new start has all that was acknowledged. */
 #include "tests/support/effort.h"
+#include "tests/support/error_name.h"
 #include "tests/support/seed.h"
 #include "tests/support/simdisk.h"
 #include "tests/support/store_model.h"

@@ -14,6 +14,7 @@
 #include "replica/state/internal.h"
 #include "replica/view/plant_view.h"
 #include "replica/view/subscriptions.h"
+#include "replica/view/subscriptions_internal.h"
 #include "replica/view/view_read.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
@@ -270,7 +271,7 @@ static void run_seed(struct run *run, uint64_t seed)
         assert_int_equal(state_nodes(run->workload.ahead), state_nodes(run->state));
         state_free(run->workload.ahead);
     }
-    assert_int_equal(subscriptions_count(run->subscriptions), 0);
+    assert_int_equal(run->subscriptions->count, 0);
     subscriptions_free(run->subscriptions);
     state_free(run->state);
 }

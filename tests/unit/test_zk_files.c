@@ -44,7 +44,7 @@ static const char *read_all(void)
     struct zk_znode *znode = NULL;
     char text[512];
     size_t len = 0;
-    if (!zk_files_read(directory, &files, &tree, text, sizeof text))
+    if (!zk_files_read(directory, NULL, &files, &tree, text, sizeof text))
         len = (size_t)snprintf(told, sizeof told, "%s", text + strlen(directory));
     else
         while ((znode = zk_tree_next(&tree, znode)) != NULL)

@@ -14,6 +14,7 @@
 #include "replica/state/apply/apply.h"
 #include "replica/zk/convert/convert.h"
 #include "replica/zk/convert/identity.h"
+#include "tests/support/jute_multi.h"
 
 enum { LOG_ENTRIES = 1024, TEXT_BYTES = 65536 };
 

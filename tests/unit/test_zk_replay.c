@@ -80,7 +80,7 @@ static bool read_split(struct rig *rig, const char *log_path)
 {
     zk_tree_free(&rig->tree);
     zk_files_free(&rig->files);
-    return zk_files_read_split(rig->directory, log_path, &rig->files, &rig->tree, rig->text, sizeof rig->text);
+    return zk_files_read(rig->directory, log_path, &rig->files, &rig->tree, rig->text, sizeof rig->text);
 }
 
 static bool reads(struct rig *rig)

@@ -22,6 +22,7 @@
 
 #include "replica/runtime/replica.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/zk/port/port_internal.h"
 #include "tests/support/crowd.h"
 
 extern char **environ;
@@ -121,7 +122,7 @@ uint64_t noted_run(struct port *port, uint64_t now_ms, size_t budget, bool *more
             poll(&(struct pollfd){.fd = turns.from, .events = POLLIN}, 1, -1);
         else
             turns.phase = (enum phase)next;
-    if (got == 0 && zk_port_clients(turns.replica->zookeeper.server->port) == 0)
+    if (got == 0 && turns.replica->zookeeper.server->port->count == 0)
         replica_stop(turns.replica);
     turns.looked_ms = worked_ms();
     return real_run(port, now_ms, budget, more);

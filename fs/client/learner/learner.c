@@ -381,11 +381,6 @@ void learner_broken(struct learner *learner, uint64_t now_ms, int code, struct l
         learner_drop_link(learner, code, LEARNER_REFUSED_MS, output);
 }
 
-uint64_t learner_applied_zxid(const struct learner *learner)
-{
-    return learner->applied;
-}
-
 uint64_t learner_seen_zxid(const struct learner *learner)
 {
     return learner->applied > learner->floor ? learner->applied : learner->floor;

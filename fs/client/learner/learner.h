@@ -94,7 +94,7 @@ void learner_down(struct learner *learner, uint64_t now_ms, struct learner_outpu
 
 enum learner_verdict {
     LEARNER_NOTHING,
-    LEARNER_APPLY,      /* the message's entries; those up to learner_applied_zxid are known already */
+    LEARNER_APPLY,      /* the message's entries; some may be known already */
     LEARNER_LOAD_BEGIN, /* of a new tree; the old one goes on serving. A load not ended is to be forgotten */
     LEARNER_LOAD_CHUNK,
     LEARNER_LOAD_END, /* exchange the trees, then learner_loaded */
@@ -116,7 +116,6 @@ struct data *learner_step_body(const struct learner *learner, struct bytes step)
 void learner_note_long_step(struct learner *learner);
 /* What the replica sent can't be used: an entry or a snapshot that does not decode. */
 void learner_broken(struct learner *learner, uint64_t now_ms, int code, struct learner_output *output);
-uint64_t learner_applied_zxid(const struct learner *learner);
 /* Returns the zxid below which the learner accepts no tree. */
 uint64_t learner_seen_zxid(const struct learner *learner);
 
@@ -132,14 +131,12 @@ uint64_t learner_deadline(const struct learner *learner);
 /* --- requests --- */
 
 /* Takes an encoded request (copied). ERR_OK and a ticket (above 0): a COMPLETE will follow, exactly one. Else why it is
- * refused at once: READ_ONLY (an observer), SESSION_EXPIRED, NO_QUORUM, TOO_MANY; then none follows. */
-int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
-                   client_done done, void *arg, uint64_t *ticket, struct learner_output *output);
-/* The same for the `count` requests of a split (replica/state/apply/split.h), which complete as one. Each part that is
+ * refused at once: READ_ONLY (an observer), SESSION_EXPIRED, NO_QUORUM, TOO_MANY; then none follows.
+ * The `count` requests of a split (replica/state/apply/split.h) complete as one. Each part that is
  * answered gives all waiting requests a new op_timeout. */
-int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
-                         const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
-                         struct learner_output *output);
+int learner_submit(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
+                   const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
+                   struct learner_output *output);
 /* Returns whether a new request would wait behind parts, unless it overtakes them. */
 bool learner_has_unsent_parts(const struct learner *learner);
 /* True: it had no number yet and completes with INTERRUPTED. */

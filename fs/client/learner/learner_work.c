@@ -263,15 +263,9 @@ bool learner_has_unsent_parts(const struct learner *learner)
     return learner->requests.unsent_parts > 0;
 }
 
-int learner_submit(struct learner *learner, uint64_t now_ms, struct bytes request, const struct client_terms *terms,
-                   client_done done, void *arg, uint64_t *ticket, struct learner_output *output)
-{
-    return learner_submit_parts(learner, now_ms, &request, 1, terms, done, arg, ticket, output);
-}
-
-int learner_submit_parts(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
-                         const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
-                         struct learner_output *output)
+int learner_submit(struct learner *learner, uint64_t now_ms, const struct bytes *requests, size_t count,
+                   const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
+                   struct learner_output *output)
 {
     int code = learner_writable(learner);
     if (code == ERR_OK && terms->session != 0 && terms->session != learner->session)

@@ -82,7 +82,7 @@ static char *parse_create(int count, char **words, struct request *request, bool
     struct op_create *op = &request->create;
     bool directory = false;
     *request = (struct request){.kind = OP_CREATE};
-    for (int c; (c = getopt(count, words, "+dsect:p")) != -1;) {
+    for (int c; (c = option_next(count, words, parents != NULL ? "+dsect:p" : "+dsect:", NULL)) != -1;) {
         if (c == 'd')
             directory = true;
         else if (c == 's')
@@ -94,7 +94,7 @@ static char *parse_create(int count, char **words, struct request *request, bool
         else if (c == 'p' && parents != NULL)
             *parents = true;
         else if (c != 't' || duration_parse(optarg, strlen(optarg), &op->lifetime.ttl_ms) != ERR_OK)
-            return mem_format("create: bad option or value: %s", words[optind - 1]);
+            return option_refusal(words[0]);
     }
     if (count - optind < 1 || count - optind > 2)
         return mem_format("create takes a path and at most one value");
@@ -117,9 +117,9 @@ static char *parse_version(int count, char **words, int arguments, int64_t *vers
 {
     static const struct option options[] = {{"if-version", required_argument, NULL, 'v'}, {0}};
     *version = NO_VERSION_CHECK;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;)
+    for (int c; (c = option_next(count, words, "+", options)) != -1;)
         if (c != 'v' || !parse_number(optarg, version))
-            return mem_format("%s: bad option or value: %s", words[0], words[optind - 1]);
+            return option_refusal(words[0]);
     if (count - optind != arguments)
         return mem_format("%s takes %s", words[0], arguments == 2 ? "a path and a value" : "a path");
     return path_refusal(words[optind]);

@@ -37,9 +37,14 @@ struct words {
  * error message. */
 const char *words_split(char *line, struct words *words);
 
-/* --- repeats.c --- */
+/* --- options.c --- */
 
 struct option;
+/* Works like getopt_long, and remembers the option for option_refusal. `options` may be NULL. */
+int option_next(int count, char **words, const char *letters, const struct option *options);
+/* Returns a message that names the last option, and says what the option or the command accepts. Call it if option_next
+ * has returned '?', or if the value is wrong. `command` is NULL for the options before a command. */
+char *option_refusal(const char *command);
 /* Returns a message if an option at the start of a command's words has two different values.
  * `letters` and `options` are as for getopt_long, which begins anew afterwards. */
 char *find_repeat(int count, char **words, const char *letters, const struct option *options);

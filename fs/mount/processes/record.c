@@ -16,6 +16,7 @@
 
 #include "fs/mount/base/log.h"
 #include "proto/base/memory.h"
+#include "proto/os/replace_file.h"
 #include "replica/state/base/hash.h"
 
 enum {
@@ -348,7 +349,9 @@ static void write_anew(struct record *record)
         return;
     unlink(record->new_path);
     int fd = open(record->new_path, O_RDWR | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
-    if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) || !print_all(record, fd) || rename(record->new_path, record->path)) {
+    if (fd >= 0 && !flock(fd, LOCK_EX | LOCK_NB) && print_all(record, fd))
+        errno = replace_with(REPLACE_UNSYNCED, AT_FDCWD, record->new_path, record->path);
+    if (errno) {
         record_give_up(record);
         if (fd >= 0)
             close(fd);

@@ -10,6 +10,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/session/saved_view.h"
 #include "proto/base/memory.h"
+#include "proto/os/replace_file.h"
 #include "replica/state/base/hash.h"
 #include "replica/state/base/wire.h"
 
@@ -201,7 +202,6 @@ static bool write_fully(int fd, struct bytes bytes)
     return true;
 }
 
-/* The content is on the disk before it gets the name, so a power loss leaves the old file or the new one. */
 static int replace_content(const struct saved_file *file, struct bytes head, struct bytes records)
 {
     uint8_t sum[SUM_BYTES];
@@ -210,12 +210,10 @@ static int replace_content(const struct saved_file *file, struct bytes head, str
     const int fd = openat(file->directory, file->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return errno;
-    const bool is_replaced = write_fully(fd, head) && write_fully(fd, records) &&
-                             write_fully(fd, (struct bytes){sum, sizeof sum}) && !fsync(fd) &&
-                             !renameat(file->directory, file->temporary, file->directory, file->name) &&
-                             !fsync(file->directory);
-    const int error = is_replaced ? 0 : errno;
-    if (!is_replaced)
+    const bool is_written =
+        write_fully(fd, head) && write_fully(fd, records) && write_fully(fd, (struct bytes){sum, sizeof sum});
+    const int error = is_written ? replace_with(fd, file->directory, file->temporary, file->name) : errno;
+    if (error)
         unlinkat(file->directory, file->temporary, 0);
     close(fd);
     return error;

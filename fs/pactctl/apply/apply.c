@@ -179,9 +179,9 @@ static int parse_apply_options(struct apply_job *job, int count, char **words)
     static const struct option options[] = {
         {"delete", no_argument, NULL, 'd'},   {"force", no_argument, NULL, 'f'},      {"steps", no_argument, NULL, 's'},
         {"to", required_argument, NULL, 't'}, {"from", required_argument, NULL, 'b'}, {0}};
-    for (int c; (c = getopt_long(count, words, "+n", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+n", options)) != -1;) {
         if (c == '?')
-            return usage("%s: unknown option or missing value: %s", words[0], words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         job->deletes |= c == 'd';
         job->sending.force |= c == 'f';
         job->sending.in_steps |= c == 's';

@@ -131,9 +131,9 @@ int command_backup(struct tool *tool, int count, char **words)
     const char *metrics = NULL;
     int64_t retained = 0;
     bool only_checks = false, may_be_stale = false;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
-            return usage("bad option: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         if (c == 'r' && (!parse_number(optarg, &retained) || retained == 0))
             return usage("backup: --retain takes a number of at least 1");
         metrics = c == 'm' ? optarg : metrics;

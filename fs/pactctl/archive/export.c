@@ -59,9 +59,9 @@ int command_export(struct tool *tool, int count, char **words)
     struct moment moment = {0};
     const char *backup = NULL, *when = NULL;
     int code = EXIT_DONE;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
-            return usage("bad option or missing value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         if (c == 'f')
             backup = optarg;
         else if ((code = parse_moment(optarg, &moment)) != EXIT_DONE)

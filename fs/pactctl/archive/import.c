@@ -78,8 +78,8 @@ static int read_source(struct import *import)
     char text[TEXT_BYTES] = "";
     const char *auth = import->auth_file == NULL ? NULL : import->auth;
     const bool read = import->is_live ? zk_live_read(import->source, auth, &import->tree, text, sizeof text)
-                                      : zk_files_read_split(import->source, import->log_directory, &import->files,
-                                                            &import->tree, text, sizeof text);
+                                      : zk_files_read(import->source, import->log_directory, &import->files,
+                                                      &import->tree, text, sizeof text);
     if (read && import->files.warning != NULL) {
         fail("warning: %s: %s", import->source, import->files.warning);
         import->check.warnings++;
@@ -360,9 +360,9 @@ static const char *without_end(char *path)
 int command_import(struct tool *tool, int count, char **words)
 {
     struct import import = {.tool = tool, .below = ""};
-    for (int c; (c = getopt(count, words, "+fnl:a:")) != -1;) {
+    for (int c; (c = option_next(count, words, "+fnl:a:", NULL)) != -1;) {
         if (c == '?')
-            return usage("bad option or missing value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         import.replace |= c == 'f';
         import.only_look |= c == 'n';
         if (c == 'l')

@@ -21,11 +21,11 @@ struct election {
 
 static int parse_elect(struct election *election, int count, char **words)
 {
-    for (int c; (c = getopt(count, words, "+d:" LOCKED_RUN_LETTERS)) != -1;) {
+    for (int c; (c = option_next(count, words, "+d:" LOCKED_RUN_LETTERS, NULL)) != -1;) {
         if (c == 'd')
             election->data = optarg;
         else if (!locked_run_option(&election->locked, c))
-            return usage("elect: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     }
     election->locked.guard.command = command_behind(&words[optind]);
     if (election->locked.guard.command == NULL)

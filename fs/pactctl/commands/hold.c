@@ -52,9 +52,9 @@ int command_hold(struct tool *tool, int count, char **words)
     struct guard guard = {.relay = RELAY_TO_CHILD};
     struct statfs filesystem;
     (void)tool;
-    for (int c; (c = getopt(count, words, "+o")) != -1; guard.leaves_orphans = true)
+    for (int c; (c = option_next(count, words, "+o", NULL)) != -1; guard.leaves_orphans = true)
         if (c != 'o')
-            return usage("hold: bad option: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     guard.command = command_behind(&words[optind]);
     if (guard.command == NULL)
         return usage("hold takes a path in a mount and a command");

@@ -19,9 +19,9 @@ int command_keygen(struct tool *tool, int count, char **words)
     static const struct option options[] = {{"after", required_argument, NULL, 'a'}, {0}};
     char text[256] = "";
     const char *before = NULL;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1; before = optarg)
+    for (int c; (c = option_next(count, words, "+", options)) != -1; before = optarg)
         if (c == '?')
-            return usage("keygen: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     if (count - optind != 1)
         return usage("keygen takes a directory");
     const char *directory = words[optind];

@@ -54,9 +54,9 @@ static bool take_lock_option(struct lock_call *call, int c, uint64_t *wait_ms)
 static int parse_lock(struct lock_call *call, int count, char **words)
 {
     uint64_t wait_ms = NO_LIMIT_MS;
-    for (int c; (c = getopt(count, words, "+sxnw:E:" LOCKED_RUN_LETTERS)) != -1;)
+    for (int c; (c = option_next(count, words, "+sxnw:E:" LOCKED_RUN_LETTERS, NULL)) != -1;)
         if (!take_lock_option(call, c, &wait_ms))
-            return usage("lock: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     char *const *command = command_behind(&words[optind]);
     if (command == NULL)
         return usage("lock takes a path and a command");

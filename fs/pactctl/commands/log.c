@@ -138,9 +138,9 @@ int command_log(struct tool *tool, int count, char **words)
     struct listing listing = {.tool = tool, .query = {.kind = QUERY_AUDIT}};
     bool is_recursive = false;
     int code = EXIT_DONE;
-    for (int c; code == EXIT_DONE && (c = getopt_long(count, words, "+r", options, NULL)) != -1;) {
+    for (int c; code == EXIT_DONE && (c = option_next(count, words, "+r", options)) != -1;) {
         if (c == '?')
-            return usage("bad option or missing value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         is_recursive |= c == 'r';
         listing.query.follows |= c == 'F';
         if (c == 'S')

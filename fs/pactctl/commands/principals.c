@@ -265,11 +265,11 @@ int command_grant(struct tool *tool, int count, char **words)
         {"as", required_argument, NULL, 'a'}, {"key-out", required_argument, NULL, 'k'}, {0}};
     struct request request = {.kind = OP_GRANT};
     const char *key_path = NULL;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == 'k')
             key_path = optarg;
         else if (c != 'a' || !parse_user(optarg, &request.grant))
-            return usage("grant: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     }
     words += optind;
     const int code = principal_parse_grant("grant", count - optind, words, &request);
@@ -302,9 +302,9 @@ int command_rekey(struct tool *tool, int count, char **words)
     struct item_principal info;
     const char *key_path = NULL;
     bool end = false, known;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
-            return usage("rekey: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         end |= c == 'e';
         key_path = c == 'k' ? optarg : key_path;
     }

@@ -158,9 +158,9 @@ static int make_one(struct tool *tool, const char *path, bool parents)
 int command_mkdir(struct tool *tool, int count, char **words)
 {
     bool parents = false;
-    for (int c; (c = getopt(count, words, "+p")) != -1; parents = true)
+    for (int c; (c = option_next(count, words, "+p", NULL)) != -1; parents = true)
         if (c != 'p')
-            return usage("mkdir: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     if (optind == count)
         return usage("mkdir takes paths");
     for (int i = optind; i < count; i++)

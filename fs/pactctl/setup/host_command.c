@@ -188,9 +188,9 @@ int command_host(struct tool *tool, int count, char **words)
                                           {"force", no_argument, NULL, 'f'},        {"old", no_argument, NULL, 'o'},
                                           {"unseen", required_argument, NULL, 'u'}, {0}};
     struct host_options options = {0};
-    for (int c; (c = getopt_long(count, words, "+n", known, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+n", known)) != -1;) {
         if (c == '?')
-            return usage("host: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         if (c == 'u' && duration_parse(optarg, strlen(optarg), &options.unseen_ms) != ERR_OK)
             return usage("host prune: --unseen takes a duration, such as 720h");
         options.name = c == 'N' ? optarg : options.name;

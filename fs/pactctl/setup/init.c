@@ -117,9 +117,9 @@ int command_init(struct tool *tool, int count, char **words)
     struct member_place place;
     struct host host;
     bool no_start = false;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1; no_start = true)
+    for (int c; (c = option_next(count, words, "+", options)) != -1; no_start = true)
         if (c == '?')
-            return usage("init: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
     if (count - optind != 1)
         return usage("init takes the address at which other hosts reach this one");
     int code = place_parse(words[optind], &place);

@@ -198,9 +198,9 @@ static int parse_invite(int count, char **words, struct invite *invite)
                                             {0}};
     uint64_t *lifetime_ms = &invite->to_store.lifetime_ms;
     bool grants = false;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
-            return usage("invite: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         if (c == 'e' &&
             (duration_parse(optarg, strlen(optarg), lifetime_ms) != ERR_OK || *lifetime_ms > LIMIT_INVITATION_MS))
             return usage("invite: --expires takes a duration of at most 100 years, such as 1h");

@@ -382,9 +382,9 @@ int command_join(struct tool *tool, int count, char **words)
                                             {0}};
     struct join join = {0};
     bool no_start = false;
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1; no_start |= c == 'n') {
+    for (int c; (c = option_next(count, words, "+", options)) != -1; no_start |= c == 'n') {
         if (c == '?')
-            return usage("join: bad option or value; see pactctl help join");
+            return usage_if(option_refusal(words[0]));
         if (c == 'a' && place_parse(optarg, &join.place) != EXIT_DONE)
             return EXIT_USAGE;
         join.name = c == 'N' ? optarg : join.name;

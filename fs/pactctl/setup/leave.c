@@ -241,9 +241,9 @@ int command_leave(struct tool *tool, int count, char **words)
     static const struct option options[] = {
         {"force", no_argument, NULL, 'f'}, {"delete-data", no_argument, NULL, 'd'}, {0}};
     struct leave leave = {0};
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
-            return usage("leave: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         leave.force |= c == 'f';
         leave.deletes_data |= c == 'd';
     }

@@ -264,9 +264,9 @@ int command_restore(struct tool *tool, int count, char **words)
 {
     static const struct option options[] = {{"force", no_argument, NULL, 'f'}, {"again", no_argument, NULL, 'a'}, {0}};
     struct restore_command restore = {.data = {.fd = -1, .lock = -1}};
-    for (int c; (c = getopt_long(count, words, "+", options, NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
-            return usage("restore: bad option or value: %s", words[optind - 1]);
+            return usage_if(option_refusal(words[0]));
         restore.force = true;
         restore.again |= c == 'a';
     }

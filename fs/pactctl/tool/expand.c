@@ -21,11 +21,6 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-bool has_name(const struct paths *names, const char *name)
-{
-    return names->count > 0 && bsearch(&name, names->list, names->count, sizeof *names->list, by_name) != NULL;
-}
-
 int list_names(struct tool *tool, const char *path, const char *pattern, struct paths *names)
 {
     const struct query query = {.kind = QUERY_NODES, .at = where_of(path), .depth = 1};

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/write_behind.h"
 #include "proto/base/memory.h"
+#include "proto/os/replace_file.h"
 
 enum { PRIVATE_MODE = 0600 };
 
@@ -82,26 +82,14 @@ int output_open(struct output *output, const char *name)
     return code;
 }
 
-/* Returns false and sets errno on failure. */
-static bool sync_directory_of(const char *path)
-{
-    char *copy = mem_text(path);
-    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    free(copy);
-    if (fd < 0)
-        return errno == EACCES; /* A directory that is writable but not readable cannot be synced. */
-    bool synced = fsync(fd) == 0 || errno == EINVAL;
-    close(fd);
-    return synced;
-}
-
 int output_keep(struct output *output)
 {
     const char *name = output->path == NULL ? "the output" : output->path;
     bool is_kept = fflush(output->file) == 0 && !ferror(output->file);
-    if (output->path != NULL)
-        is_kept = is_kept && fsync(output->fd) == 0 && rename(output->partial, output->path) == 0 &&
-                  sync_directory_of(output->path);
+    if (is_kept && output->path != NULL) {
+        errno = replace_with(output->fd, AT_FDCWD, output->partial, output->path);
+        is_kept = errno == 0;
+    }
     if (!is_kept) {
         int code = fail("%s: %s", name, strerror(errno));
         output_drop(output);

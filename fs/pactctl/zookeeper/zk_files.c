@@ -216,8 +216,8 @@ static bool snapshot_take(struct reading *reading, const char *log_path)
            (log_path == NULL || (entries_read(reading, log_path, "log.", &reading->logs) && logs_take(reading)));
 }
 
-bool zk_files_read_split(const char *path, const char *log_path, struct zk_files *files, struct zk_tree *tree,
-                         char *text, size_t text_len)
+bool zk_files_read(const char *path, const char *log_path, struct zk_files *files, struct zk_tree *tree, char *text,
+                   size_t text_len)
 {
     struct reading reading = {.path = path, .files = files, .tree = tree, .text = text, .text_len = text_len};
     struct stat stat_of;
@@ -227,9 +227,4 @@ bool zk_files_read_split(const char *path, const char *log_path, struct zk_files
     entries_free(&reading.snapshots);
     entries_free(&reading.logs);
     return good;
-}
-
-bool zk_files_read(const char *path, struct zk_files *files, struct zk_tree *tree, char *text, size_t text_len)
-{
-    return zk_files_read_split(path, NULL, files, tree, text, text_len);
 }

@@ -14,11 +14,10 @@ struct zk_files {
 };
 
 /* Reads a data directory or its "version-2", or a single snapshot if `path` is a file. On failure, returns false with a
- * message in `text`. The caller frees `files` and `tree` in either case. */
-bool zk_files_read(const char *path, struct zk_files *files, struct zk_tree *tree, char *text, size_t text_len);
-/* The same with the logs of another directory, unless `log_path` is NULL. That directory may have no log. */
-bool zk_files_read_split(const char *path, const char *log_path, struct zk_files *files, struct zk_tree *tree,
-                         char *text, size_t text_len);
+ * message in `text`. The caller frees `files` and `tree` in either case.
+ * The logs are read from `log_path`, unless that is NULL. That directory may have no log. */
+bool zk_files_read(const char *path, const char *log_path, struct zk_files *files, struct zk_tree *tree, char *text,
+                   size_t text_len);
 void zk_files_free(struct zk_files *files);
 
 /* Reads one snapshot. Returns NULL or an error message. */

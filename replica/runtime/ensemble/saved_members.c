@@ -1,6 +1,7 @@
 #include "replica/runtime/ensemble/saved_members.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
@@ -105,7 +106,7 @@ static void on_write(uv_work_t *work)
     struct saved_members *saved = work->data;
     char *copy = mem_text(saved->path);
     const char *directory = dirname(copy);
-    saved->error = mkdir(directory, 0755) == 0 ? sync_name(directory) : errno;
+    saved->error = mkdir(directory, 0755) == 0 ? sync_name(AT_FDCWD, directory) : errno;
     if (saved->error == 0 || saved->error == EEXIST)
         saved->error = replace_file(saved->path, saved->pending, 0644);
     free(copy);

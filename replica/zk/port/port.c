@@ -201,11 +201,6 @@ void zk_port_send_away(struct zk_port *port)
     }
 }
 
-size_t zk_port_clients(const struct zk_port *port)
-{
-    return port->count;
-}
-
 size_t zk_port_capacity(const struct zk_port *port)
 {
     return port->max;

@@ -59,7 +59,6 @@ void zk_port_level(struct zk_port *port);
 void zk_port_send_away(struct zk_port *port);
 /* Closes all connections and listeners. The loop must run once more to free the port. NULL is allowed. */
 void zk_port_close(struct zk_port *port);
-size_t zk_port_clients(const struct zk_port *port);
 size_t zk_port_capacity(const struct zk_port *port); /* the maximum number of connections */
 
 /* --- functions for a client, which are valid until the host's `gone` is called --- */

@@ -63,8 +63,8 @@ check "status asks the others" "$PACT_BIN/pactctl" -s "nosuch.invalid:1,$SERVERS
 check "blanks in the list" "$PACT_BIN/pactctl" -s "nosuch.invalid:1, $SERVERS " ls
 check "  for status, too" "$PACT_BIN/pactctl" -s " nosuch.invalid:1 , $SERVERS" status
 exits 2 "/nope" ctl --key /nope ls
-exits 2 "create: bad option or value" ctl create -t 0s /t
-exits 2 "create: bad option or value" ctl create -t 5parsecs /t
+exits 2 'create: -t takes a duration, such as 30s, not "0s"' ctl create -t 0s /t
+exits 2 "create: -t takes a duration" ctl create -t 5parsecs /t
 exits 2 "create: -e, -t and -c exclude each other" ctl create -e -c /t
 exits 2 "create: -e, -t and -c exclude each other" ctl create -t 1h -c /t
 exits 2 "create: -e, -t and -c exclude each other" ctl create -e -t 1h /t
@@ -76,12 +76,16 @@ check "rm of them" ctl txn - < <(printf 'rm /app/.pact0000000002\nrm /app/.pacts
 exits 2 "rm: -r takes a path alone" ctl rm -r --if-version 5 /app
 exits 2 "rm: -r takes a path alone" ctl rm --if-version 5 -r /app
 exits 2 "rm: -r takes a path alone" ctl rm -r /app /app/d
-exits 2 "rm: bad option or value" ctl rm -x /app
+exits 2 "rm: unknown option -x" ctl rm -x /app
 gives "and nothing was removed" $'d\njob-0000000000\njob-0000000001\nname' ctl ls /app
-exits 2 "set: bad option or value" ctl set --if-version -3 /app/name x
+exits 2 "set: --if-version takes a version number" ctl set --if-version -3 /app/name x
 exits 2 "set takes a path and a value" ctl set /app/name
 exits 2 "no command frobnicate" ctl frobnicate
-exits 2 "bad option" "$PACT_BIN/pactctl" --frobnicate
+exits 2 "export: --at takes a zxid, or a time" ctl export --at
+exits 2 "backup: --check takes no value" ctl backup --check=1 x
+exits 2 "backup: unknown option -x" ctl backup --check -xy x
+exits 2 "pactctl: --at must follow the command" "$PACT_BIN/pactctl" --at -1m export
+exits 2 "unknown option --frobnicate" "$PACT_BIN/pactctl" --frobnicate
 exits 2 "which command?" "$PACT_BIN/pactctl"
 exits 1 "nowhere" "$PACT_BIN/pactctl" -s embedded:"$WORK/nowhere" ls
 head -c 16777217 /dev/zero >"$WORK/large"
@@ -260,7 +264,7 @@ gives "  of create, too, which then says so" "pactctl: -s is the value here; opt
 /order/b" ctl create /order/b -s
 gives "  and it is" -s ctl get /order/b
 exits 1 "the directory is not empty" ctl rm /order
-exits 2 "rm: bad option or value: -x" ctl rm /order -x
+exits 2 "rm: unknown option -x" ctl rm /order -x
 exits 2 "rm: -r takes a path alone" ctl rm /order --if-version 5 -r
 gives "rm PATH -r" "" ctl rm /order -r
 exits 1 "no such znode" ctl stat /order

@@ -33,8 +33,8 @@ exits 127 "nowhere: No such file or directory" ctl lock /l nowhere
 exits 126 "/etc/passwd: Permission denied" ctl lock /l /etc/passwd
 exits 2 "lock takes a path and a command" ctl lock /l
 exits 2 "lock takes a path and a command" ctl lock /l --
-exits 2 "lock: bad option or value: soon" ctl lock -w soon /l true
-exits 2 "lock: bad option or value: 256" ctl lock -E 256 /l true
+exits 2 "lock: -w takes a number of seconds" ctl lock -w soon /l true
+exits 2 "lock: -E takes an exit status from 0 to 255" ctl lock -E 256 /l true
 exits 2 "a path is empty" ctl lock '' true
 exits 1 "/l/below: not a directory" ctl lock /l/below true
 ln -s l "$mnt/link"
@@ -50,7 +50,7 @@ token=$(ctl lock /l sh -c 'echo $PACTFS_LOCK_ZXID')
 # shellcheck disable=SC2016
 check "a token that grows" test "$(ctl lock /l sh -c 'echo $PACTFS_LOCK_ZXID')" -gt "$token"
 
-exits 2 "lock: bad option or value: 0.5" ctl lock -t 0.5 /l true
+exits 2 "lock: -t takes a duration from 1s to 300s" ctl lock -t 0.5 /l true
 check "-t sets the timeout of the session" grep -q '"timeout_ms":77000' <(ctl lock -t 77 /l "$PACT_BIN/pactctl" -s "$SERVERS" -j sessions)
 # shellcheck disable=SC2016
 daemon=(sh -c 'setsid sleep 1000 >/dev/null & echo $!')

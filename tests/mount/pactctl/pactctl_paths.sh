@@ -16,10 +16,10 @@ gives "  with a number" /new/queue/0000000000 ctl create -ps /new/queue/ x
 exits 1 "/new/way/f/g: not a directory" ctl create -p /new/way/f/g 1
 exits 1 "/new/way/f: not a directory" ctl mkdir -p /new/way/f
 exits 2 "mkdir takes paths" ctl mkdir -p
-exits 2 "mkdir: bad option or value: -x" ctl mkdir -x /a
+exits 2 "mkdir: unknown option -x" ctl mkdir -x /a
 exits 2 "a path is empty" ctl mkdir /ok ''
 echo "create -p /a/b/c" >"$WORK/txn"
-exits 2 "line 1: create: bad option or value: -p" ctl txn "$WORK/txn"
+exits 2 "line 1: create: unknown option -p" ctl txn "$WORK/txn"
 
 echo "# wildcards"
 ctl mkdir /w /w/dir

@@ -12,6 +12,7 @@
 #include "replica/state/apply/changes.h"
 #include "tests/sim/drafts.h"
 #include "tests/sim/files/files.h"
+#include "tests/support/error_name.h"
 
 /* A request in flight. It is a commit, the request of a task, or else the first request of a worker. */
 struct submission {

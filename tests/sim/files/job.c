@@ -7,6 +7,7 @@
 #include "proto/base/memory.h"
 #include "tests/sim/files/files.h"
 #include "tests/sim/mount.h"
+#include "tests/support/error_name.h"
 
 enum { QUIET_US = 8000 * MS }; /* No program starts in this last part of a run whose liveness is judged. */
 
