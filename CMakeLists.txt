@@ -16,6 +16,7 @@ option(PACT_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PACT_WERROR "treat warnings as errors" OFF)
 option(PACT_LTO "optimise pactd and pactfs at link time (gcc)" ON)
 option(PACT_PLANTED "build the simulator a second time, with the bugs that it must find" ON)
+option(PACT_CHECKS "assert the order of locks, and the invariants of whole tables after each change" OFF)
 option(PACT_COVERAGE "measure the tests' coverage (gcov)" OFF)
 option(PACT_FUZZ "build the libFuzzer programs (clang)" OFF)
 option(PACT_BENCH "build the peers' benchmark programs (need the clients of ZooKeeper and libnghttp2)" OFF)
@@ -23,7 +24,10 @@ set(PACT_SANITIZE "" CACHE STRING "sanitizers: address,undefined or thread")
 set(PACT_FUZZ_SECONDS "" CACHE STRING "how long ctest runs each fuzzer; by default a number of runs bounds it")
 set(PACT_FURTHER_CHECKS "" CACHE PATH "a directory of programs check-*, which ctest runs on the directory of the built programs")
 
-add_compile_definitions(_GNU_SOURCE PACT_VERSION="${PROJECT_VERSION}")
+if(PACT_SANITIZE OR NOT CMAKE_BUILD_TYPE MATCHES "Rel|None")
+  set(PACT_CHECKS ON)
+endif()
+add_compile_definitions(_GNU_SOURCE PACT_CHECKS=$<BOOL:${PACT_CHECKS}> PACT_VERSION="${PROJECT_VERSION}")
 # libfuse requires 64-bit offsets. The size of time_t must remain that of the system's libraries.
 if(CMAKE_SIZEOF_VOID_P EQUAL 4)
   add_compile_definitions(_FILE_OFFSET_BITS=64)
@@ -112,7 +116,7 @@ int main(void) { return fuse_lowlevel_notify_expire_entry(0, 0, "", 0, FUSE_LL_E
 unset(CMAKE_REQUIRED_LIBRARIES)
 
 # pact_library(NAME FOLDER LIBRARY...): each folder is one library, which uses only libraries that stand before it.
-# tests/unit/layers.sh checks the includes, and tests/unit/circles.sh checks the calls.
+# tests/unit/layers.py checks the includes, and tests/unit/circles.py checks the calls.
 function(pact_library name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c)
   if(NOT sources)
@@ -186,10 +190,6 @@ pact_library(pact_mount_versions fs/mount/versions pact_mount_base)
 pact_library(pact_mount_cache fs/mount/cache pact_mount_versions)
 target_compile_definitions(pact_mount_cache PRIVATE PACT_FUSE_EXPIRE_HAS_FLAGS=$<BOOL:${expire_has_flags}>)
 pact_library(pact_mount_files fs/mount/files pact_mount_cache pact_mount_processes)
-# Test builds assert the invariants of open files after each input.
-if(PACT_SANITIZE OR NOT CMAKE_BUILD_TYPE MATCHES "Rel|None")
-  target_compile_definitions(pact_mount_files PRIVATE PACT_CHECKS)
-endif()
 pact_library(pact_mount_events fs/mount/events pact_mount_cache pact_mount_processes)
 pact_library(pact_mount_locks fs/mount/locks pact_mount_events pact_mount_files)
 pact_library(pact_mount_control fs/mount/control pact_mount_events pact_mount_files pact_mount_past)

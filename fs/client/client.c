@@ -12,6 +12,7 @@
 #include "fs/client/client_internal.h"
 #include "fs/client/client_turn.h"
 #include "fs/client/learner/learner_handover.h"
+#include "fs/client/ranked_lock.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "replica/state/apply/apply.h"
@@ -68,7 +69,7 @@ void client_free(struct client *client)
     learner_free(client->learner);
     buffer_free(&client->encoded);
     pthread_cond_destroy(&client->moved);
-    pthread_mutex_destroy(&client->mutex);
+    mutex_destroy(&client->mutex);
     close(client->wake_fd);
     free(client);
 }
@@ -112,7 +113,7 @@ int client_new(const struct client_options *options, struct client **client, cha
     tree_open(&opened->tree);
     if (options->saved != NULL)
         state_free(tree_exchange(&opened->tree, options->saved));
-    pthread_mutex_init(&opened->mutex, NULL);
+    mutex_init(&opened->mutex, RANK_CLIENT);
     pthread_cond_init(&opened->moved, NULL);
     *client = opened;
     return ERR_OK;
@@ -138,17 +139,18 @@ int client_open(const struct client_options *options, struct client **client, ch
 
 void client_begin_close(struct client *client)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_close(client->learner, clock_boot_ms(), &client->output);
     client_carry_out(client);
     client_wake(client);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 static void end_thread(struct client *client)
 {
     assert(!pthread_equal(pthread_self(), client->thread));
     client_begin_close(client);
+    rank_assert_none();
     pthread_join(client->thread, NULL);
 }
 
@@ -185,11 +187,12 @@ static int wait_ready_once(struct client *client, uint32_t timeout_ms)
 {
     const struct timespec until = clock_at_ms(clock_ms() + timeout_ms);
     int waited = 0;
-    pthread_mutex_lock(&client->mutex);
+    rank_assert_none();
+    mutex_lock(&client->mutex);
     while (!client->ready && final_refusal(client) == ERR_OK && waited == 0)
-        waited = pthread_cond_clockwait(&client->moved, &client->mutex, CLOCK_MONOTONIC, &until);
+        waited = mutex_wait(&client->mutex, &client->moved, &until);
     int code = client->ready ? ERR_OK : client_refusal(client);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     return code;
 }
 
@@ -206,10 +209,11 @@ int client_wait_ready(struct client *client, uint32_t timeout_ms)
 
 void client_await_ready(struct client *client)
 {
-    pthread_mutex_lock(&client->mutex);
+    rank_assert_none();
+    mutex_lock(&client->mutex);
     while (!client->ready)
-        pthread_cond_wait(&client->moved, &client->mutex);
-    pthread_mutex_unlock(&client->mutex);
+        mutex_wait(&client->mutex, &client->moved, NULL);
+    mutex_unlock(&client->mutex);
 }
 
 const char *client_ready_text(const struct link_keys *keys, int code)
@@ -271,9 +275,9 @@ static int encode_parts(struct client *client, const struct request *request, st
 /* Returns whether there are parts that this request can overtake. */
 static bool can_overtake(struct client *client, const struct request *request)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     const bool has_parts = learner_has_unsent_parts(client->learner);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (!has_parts || request_check(request) != ERR_OK || request_is_large(request))
         return false;
     const uint32_t version = state_version(client_lock(client));
@@ -297,12 +301,12 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
         full.overtakes = marked.beside_draft;
         if (full.author.pid == 0)
             full.author = client->author;
-        pthread_mutex_lock(&client->mutex);
+        mutex_lock(&client->mutex);
         code =
             learner_submit(client->learner, clock_boot_ms(), parts, count, &full, done, arg, &ticket, &client->output);
         client_carry_out(client);
         client_wake(client);
-        pthread_mutex_unlock(&client->mutex);
+        mutex_unlock(&client->mutex);
     }
     for (size_t i = 0; i < count; i++)
         free((void *)parts[i].at);
@@ -315,20 +319,20 @@ uint64_t client_submit_on(struct client *client, const struct request *request, 
 
 bool client_withdraw(struct client *client, uint64_t ticket)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     bool withdrawn = learner_withdraw(client->learner, clock_boot_ms(), ticket, &client->output);
     client_carry_out(client);
     client_wake(client);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     return withdrawn;
 }
 
 int client_writable(const struct client *client)
 {
-    pthread_mutex_t *mutex = &((struct client *)client)->mutex;
-    pthread_mutex_lock(mutex);
+    struct mutex *mutex = &((struct client *)client)->mutex;
+    mutex_lock(mutex);
     int code = learner_writable(client->learner);
-    pthread_mutex_unlock(mutex);
+    mutex_unlock(mutex);
     return code;
 }
 
@@ -348,6 +352,7 @@ int client_call(struct client *client, const struct request *request, struct res
 {
     struct call call = {.result = result};
     assert(!pthread_equal(pthread_self(), client->thread));
+    rank_assert_none();
     sem_init(&call.done, 0, 0);
     client_submit(client, request, call_done, &call);
     while (sem_wait(&call.done) != 0)
@@ -359,7 +364,7 @@ int client_call(struct client *client, const struct request *request, struct res
 void client_sync(struct client *client, client_done done, void *arg)
 {
     const struct client_members *members = &client->members;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     const bool has_no_leader = learner_no_leader(client->learner);
     int code = members->rejection != ERR_OK           ? ERR_OUTCOME_UNKNOWN
                : members->are_silent && has_no_leader ? ERR_NO_QUORUM
@@ -368,7 +373,7 @@ void client_sync(struct client *client, client_done done, void *arg)
         code = learner_sync(client->learner, clock_boot_ms(), done, arg, &client->output);
     client_carry_out(client);
     client_wake(client);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (code == ERR_OK && has_no_leader) /* The sync waits for a new question to the members. */
         client_wake_idle(client);
     if (code != ERR_OK)
@@ -377,18 +382,18 @@ void client_sync(struct client *client, client_done done, void *arg)
 
 void client_ask(struct client *client, client_told told, void *arg)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     ask_add(&client->asks, clock_boot_ms() + ASK_TIMEOUT_MS, told, arg);
     client_send_ask(client);
     client_wake(client);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 void client_query(struct client *client, const struct query *query, client_answered answered, void *arg)
 {
     struct request check = {.kind = OP_CHECK, .check = {.at = query->at, .version = NO_VERSION_CHECK}};
     int code = query->at.id != 0 ? request_check(&check) : ERR_OK;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (client->queries.known && query->kind > client->queries.kinds)
         code = ERR_NOT_SUPPORTED;
     if (code == ERR_OK)
@@ -398,7 +403,7 @@ void client_query(struct client *client, const struct query *query, client_answe
     else
         client_send_ask(client); /* its answer says what the replica knows */
     client_wake(client);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (code != ERR_OK)
         answered(arg, &(struct client_answer){.code = code});
 }
@@ -407,24 +412,24 @@ void client_query(struct client *client, const struct query *query, client_answe
 
 const struct state *client_lock(struct client *client)
 {
-    pthread_rwlock_rdlock(&client->tree.lock);
+    rwlock_read(&client->tree.lock);
     return client->tree.state;
 }
 
 void client_unlock(struct client *client)
 {
-    pthread_rwlock_unlock(&client->tree.lock);
+    rwlock_unlock(&client->tree.lock);
 }
 
 void client_info(struct client *client, struct client_info *info)
 {
     memset(info, 0, sizeof *info);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_info(client->learner, clock_boot_ms(), info);
     memcpy(info->server, client->address, sizeof info->server);
     info->refusal = client->refusal;
     info->answers = client->queries.known && client->queries.kinds > 0;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     const struct state *state = client_lock(client);
     info->names = state_names_here(state);
     info->bytes = state_view_bytes(state);
@@ -438,7 +443,7 @@ const struct link_keys *client_keys(const struct client *client)
 
 void client_identity(struct client *client, struct client_identity *identity)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_identity(client->learner, identity);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }

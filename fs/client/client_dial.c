@@ -54,18 +54,18 @@ static void dial_message(void *arg, const void *message, size_t len)
 /* Closing and opening sockets takes time: both without the mutex. */
 void client_hang_up(struct client *client, uint64_t delay_ms)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     struct dial *dial = client->dial;
     client->dial = NULL;
     client->dropped = false;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     dial_close(dial);
     client->up = false;
     uint64_t now_ms = clock_boot_ms();
     servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
-    pthread_mutex_lock(&client->mutex); /* Other threads read the number of servers. */
+    mutex_lock(&client->mutex); /* Other threads read the number of servers. */
     servers_next(&client->servers, now_ms);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 static void dial_server(struct client *client, uint64_t now_ms)
@@ -76,14 +76,14 @@ static void dial_server(struct client *client, uint64_t now_ms)
     const struct link_events events = {.arg = client, .up = dial_up, .down = dial_down, .message = dial_message};
     int code = dial_open(server->address, &client->keys, &events, &dial, text, sizeof text);
     client->dialed_ms = now_ms;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (code == ERR_OK) {
         client->dial = dial;
         memcpy(client->address, server->address, sizeof client->address);
     } else {
         client_note_refusal(client, code);
     }
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (code != ERR_OK)
         client_hang_up(client, LEARNER_REFUSED_MS);
 }
@@ -207,14 +207,14 @@ static void seek_better(struct client *client, uint64_t now_ms)
     if (better == NULL)
         return;
     snprintf(address, sizeof address, "%s", better); /* Hanging up can change the list of servers. */
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (client->up)
         dial_down(client, ERR_UNREACHABLE);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     client_hang_up(client, CLIENT_AVOID_MS);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     servers_visit(&client->servers, address);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     servers_current(&client->servers)->not_before_ms = now_ms;
 }
 
@@ -223,17 +223,17 @@ uint64_t client_run_link(struct client *client)
     const uint64_t now_ms = clock_boot_ms();
     seek_better(client, now_ms);
     uint64_t due_ms = servers_current(&client->servers)->not_before_ms;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_look(client->learner, now_ms);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (client->dial == NULL && due_ms <= now_ms)
         dial_server(client, now_ms);
     if (client->dial == NULL)
         return servers_current(&client->servers)->not_before_ms;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     due_ms = dial_run(client->dial, now_ms);
     const bool leave = is_to_be_left(client, now_ms);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (leave) {
         client_hang_up(client, CLIENT_AVOID_MS);
         return now_ms;

@@ -16,6 +16,7 @@
 #include "fs/client/learner/learner.h"
 #include "fs/client/probe/survey.h"
 #include "fs/client/queries.h"
+#include "fs/client/ranked_lock.h"
 #include "fs/client/servers.h"
 #include "fs/client/tree.h"
 #include "proto/codec.h"
@@ -87,7 +88,7 @@ struct client {
     uint64_t move_bytes;          /* what a move would cost, counted once while the client is late; otherwise 0 */
     uint64_t trials, trial_ms;    /* the servers that were left for a thin link, and when the last one was */
 
-    pthread_mutex_t mutex;
+    struct mutex mutex;
     pthread_cond_t moved; /* ready, refusal or link changed (client_wait_ready) */
     struct learner *learner;
     struct learner_output output;     /* of the last call, being carried out */

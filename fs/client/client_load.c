@@ -128,7 +128,7 @@ void client_view_begin(struct client *client, bool knows_content)
     view->rounds = 0;
     view->installed = 0;
     find_asks(client, &asks);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     view->can_fetch = view->can_spare = false; /* The loading relies on answers in order. */
     for (struct subscribe_wait *wait = view->waits; wait != NULL; wait = wait->next) {
         if (wait->ask.kind == SUBSCRIBE_FETCH || wait->ask.kind == SUBSCRIBE_NEXT_CONTENT)
@@ -142,7 +142,7 @@ void client_view_begin(struct client *client, bool knows_content)
     view->knows_content = knows_content;
     asks_add(&asks, SUBSCRIBE_NODE, ROOT_ID, "");
     send_round(client, &asks, since != 0 ? SUBSCRIBE_MISSED : SUBSCRIBE_NODE, since != 0 ? since : ROOT_ID);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     free(asks.list);
 }
 
@@ -190,14 +190,14 @@ static bool ask_for_more(struct client *client)
          asks.count < LIMIT_SUBSCRIPTIONS / 2 && (node = state_each_node(view->loading, &cursor)) != NULL;)
         if (data_is_absent(node_data(node)) && had_content(client, node_own_id(node)))
             asks_add(&asks, SUBSCRIBE_CONTENT, node_own_id(node), "");
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     for (size_t i = 0; i < view->next_content_count; i++)
         if ((node = state_node(view->loading, view->next_contents[i])) != NULL && data_is_absent(node_data(node)))
             asks_add(&asks, SUBSCRIBE_CONTENT, view->next_contents[i], "");
     const bool more = asks.count > 0;
     if (more)
         send_round(client, &asks, SUBSCRIBE_NODE, ROOT_ID);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     free(asks.list);
     return more;
 }
@@ -218,9 +218,9 @@ int client_view_load(struct client *client, struct bytes records)
         return ERR_OK;
     struct state *loaded = view->loading;
     view->loading = NULL;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     client_view_follow(view, loaded);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     client_show(client, loaded);
     missed_free(&view->missed);
     client_view_answered(client, answered);

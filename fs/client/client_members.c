@@ -67,9 +67,9 @@ static void follow_members(struct client *client, const struct message_status *s
     if (status->members_zxid <= client->members_zxid)
         return;
     client->members_zxid = status->members_zxid;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     servers_follow(&client->servers, status->members, status->member_count);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (client->events.members != NULL) {
         char list[SERVERS_TEXT_BYTES];
         servers_print(&client->servers, list);
@@ -94,10 +94,10 @@ static enum probe_answer judge_status(void *arg, const struct message_status *st
 {
     struct client *client = arg;
     struct client_info info = {0};
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_info(client->learner, clock_boot_ms(), &info);
     const uint64_t seen = learner_seen_zxid(client->learner);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (!is_a_cluster(status->cluster))
         return PROBE_NO_LEADER;
     if (is_a_cluster(info.cluster) && memcmp(info.cluster, status->cluster, sizeof info.cluster) != 0) {
@@ -114,9 +114,9 @@ static enum probe_answer judge_status(void *arg, const struct message_status *st
 void client_members_hear(struct client *client, const struct message_status *status)
 {
     const enum probe_answer answer = judge_status(client, status);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     client->members.led_link = answer == PROBE_LEADER ? client->attached : 0;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 /* --- rejection --- */
@@ -173,11 +173,11 @@ static int find_rejection(const struct client *client)
 
 static void tell_rejection(struct client *client)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     const int code = client->members.rejection;
     if (code != ERR_OK)
         learner_give_up_syncs(client->learner, UINT64_MAX, ERR_OUTCOME_UNKNOWN, &client->output);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (code != ERR_OK && code != client->members.told && client->events.rejected != NULL)
         client->events.rejected(client->events.arg, code);
     client->members.told = code;
@@ -189,9 +189,9 @@ void client_members_stop(struct client *client)
 {
     probe_destroy(client->members.probe);
     client->members.probe = NULL;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     client->members.are_silent = false;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 static void add_servers(struct probe *probe, const struct servers *servers)
@@ -228,14 +228,14 @@ static void conclude_round(struct client *client, uint64_t now_ms)
     if (probe_count(probe, PROBE_LEADER) > 0)
         members->led_ms = now_ms;
     const bool is_leaderless = none_has_leader(probe) && now_ms >= members->led_ms + ELECTION_MS;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (rejection != ERR_OK)
         reject_client(client, rejection);
     const bool gives_up = members->rejection == ERR_OK && learner_no_leader(client->learner) && is_leaderless;
     if (gives_up)
         learner_give_up_syncs(client->learner, members->round_sync, ERR_NO_QUORUM, &client->output);
     members->are_silent = gives_up && probe_count(probe, PROBE_NO_LEADER) == 0;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 static enum probe_answer answer_of_current(struct client *client)
@@ -306,11 +306,11 @@ uint64_t client_members_ask(struct client *client)
 {
     if (!client->members.are_asked)
         return UINT64_MAX;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     const bool is_refused = client->refusal == ERR_BAD_KEY || client->refusal == ERR_OTHER_CLUSTER;
     const bool asks = is_refused || learner_quiet_ms(client->learner) >= ASK_AFTER_MS;
     const uint64_t last_sync = learner_last_sync(client->learner);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (asks)
         return run_round(client, last_sync, clock_boot_ms());
     if (client->members.probe != NULL)

@@ -83,6 +83,8 @@ void client_carry_out(struct client *client)
 {
     uint64_t now_ms = client->output.count > 0 ? clock_boot_ms() : 0;
     const size_t end = sends_end(&client->output);
+    if (PACT_CHECKS)
+        learner_check(client->learner);
     for (size_t i = 0; i < client->output.count; i++) {
         const struct learner_action *action = &client->output.list[i];
         if (action->kind == LEARNER_SEND || action->kind == LEARNER_SEND_URGENT)
@@ -115,11 +117,11 @@ void client_wake_idle(struct client *client)
 static void deliver(struct client *client)
 {
     for (;;) {
-        pthread_mutex_lock(&client->mutex);
+        mutex_lock(&client->mutex);
         struct learner_output swapped = client->delivering;
         client->delivering = client->deliveries;
         client->deliveries = swapped;
-        pthread_mutex_unlock(&client->mutex);
+        mutex_unlock(&client->mutex);
         if (client->delivering.count == 0)
             return;
         for (size_t i = 0; i < client->delivering.count; i++) {
@@ -144,14 +146,14 @@ void client_finish_call(struct client *client)
         pthread_cond_broadcast(&client->moved);
     }
     bool tell = client->deliveries.count > 0;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (tell)
         deliver(client);
 }
 
 void client_redial(struct client *client)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     drop_link(client, ERR_UNREACHABLE, 0);
     learner_down(client->learner, clock_boot_ms(), &client->output);
     client_finish_call(client);
@@ -184,45 +186,45 @@ static bool redial_with_new_key(struct client *client)
 
 static void answer_asks(struct client *client, const struct message_status *status)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     struct ask *taken = ask_take(&client->asks, UINT64_MAX);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     ask_tell(taken, status);
 }
 
 /* STATUS_REPLY also says which queries the replica answers. */
 static void hear_status(struct client *client, const struct message_status *status)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     queries_known(&client->queries, status->queries);
     client_send_queries(client);
     if (client->asks_only && !client->ready) {
         client->ready = true;
         pthread_cond_broadcast(&client->moved);
     }
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     answer_asks(client, status);
 }
 
 static void hear_answer(struct client *client, const struct message_answer *part)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     int code = queries_hear(&client->queries, part, clock_boot_ms());
     if (code == ERR_OK)
         client_send_queries(client);
     else if (client->asks_only) /* else the learner hears of it as well */
         drop_link(client, code, LEARNER_RETRY_MS);
     struct pending_query *done = queries_done(&client->queries);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     queries_tell(done);
 }
 
 /* Of a client that asks only, where there is no learner that would do it. */
 static void hear_refusal(struct client *client, int code)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     drop_link(client, code, LEARNER_REFUSED_MS);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 static void on_client_message(struct client *client, struct bytes bytes)
@@ -250,7 +252,7 @@ static void on_client_message(struct client *client, struct bytes bytes)
         hear_refusal(client, message.kind == MESSAGE_REFUSED ? message.refused.code : ERR_BAD_FORMAT);
         return;
     }
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     enum learner_verdict verdict = learner_message(client->learner, clock_boot_ms(), &message, &client->output);
     client_finish_call(client);
     if (verdict == LEARNER_APPLY)
@@ -274,7 +276,7 @@ static void on_client_up(struct client *client, uint64_t link)
     assert(got == (ssize_t)(sizeof nonce + sizeof secret));
     tree_load_stop(&client->tree);
     client_view_stop(client);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     client->attached = link;
     client->view.attached = false;
     queries_link(&client->queries);
@@ -291,7 +293,7 @@ static void on_client_down(struct client *client, int code)
 {
     if ((code == ERR_BAD_KEY || code == ERR_UNKNOWN_KEY) && redial_with_new_key(client))
         return;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)
         client_note_refusal(client, code);
     if (code == ERR_UNKNOWN_KEY) /* Only a replica that hears a leader can judge the key. */
@@ -304,9 +306,9 @@ static void on_client_down(struct client *client, int code)
 static bool take_item(struct client *client, struct inbox_item *item, struct bytes *message)
 {
     while (inbox_next(&client->reading, item, message)) {
-        pthread_mutex_lock(&client->mutex);
+        mutex_lock(&client->mutex);
         bool stale = item->link <= client->dropped_link;
-        pthread_mutex_unlock(&client->mutex);
+        mutex_unlock(&client->mutex);
         if (!stale)
             return true;
     }
@@ -317,11 +319,11 @@ static void take_inbox(struct client *client)
 {
     struct inbox_item item;
     struct bytes message;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     struct inbox swapped = client->reading;
     client->reading = client->inbox;
     client->inbox = swapped;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     while (take_item(client, &item, &message)) {
         if (item.kind == INBOX_UP)
             on_client_up(client, item.link);
@@ -345,7 +347,7 @@ static uint64_t ask_members(struct client *client)
 
 static bool tick(struct client *client)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_tick(client->learner, clock_boot_ms(), &client->output);
     bool closed = learner_closed(client->learner);
     struct ask *late = ask_take(&client->asks, closed ? UINT64_MAX : clock_boot_ms());
@@ -363,7 +365,7 @@ static bool tick(struct client *client)
 /* Returns how long the client may sleep, in milliseconds. From here on client_wake ends that sleep. */
 static uint32_t plan_sleep(struct client *client, uint64_t due_ms)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     bool busy = client->deliveries.count > 0 || client->inbox.len > 0 || client->dropped;
     uint64_t deadline_ms = learner_deadline(client->learner), now_ms = clock_boot_ms();
     due_ms = number_min(due_ms, deadline_ms);
@@ -372,7 +374,7 @@ static uint32_t plan_sleep(struct client *client, uint64_t due_ms)
     due_ms = number_min(due_ms, queries_deadline(&client->queries));
     const uint64_t wait_ms = due_ms > now_ms ? number_min(due_ms - now_ms, CLIENT_SLEEP_MS) : 0;
     client->sleep_until = busy ? 0 : now_ms + wait_ms;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     return busy ? 0 : (uint32_t)wait_ms;
 }
 
@@ -395,11 +397,11 @@ static void sleep_for(struct client *client, uint32_t wait_ms)
 /* Ends the sleep, and closes a link that was dropped meanwhile. */
 static void begin_turn(struct client *client)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     client->sleep_until = 0;
     bool dropped = client->dropped;
     uint32_t delay_ms = client->drop_ms;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (dropped)
         client_hang_up(client, delay_ms);
 }

@@ -6,7 +6,7 @@
 
 void client_broken(struct client *client, int code)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_broken(client->learner, clock_boot_ms(), code, &client->output);
     client_finish_call(client);
 }
@@ -39,7 +39,7 @@ void client_apply_entries(struct client *client, const struct message_entries *e
             continue;
         if (client->changes.count > 0 && client->events.changes != NULL)
             client->events.changes(client->events.arg, &client->changes);
-        pthread_mutex_lock(&client->mutex);
+        mutex_lock(&client->mutex);
         learner_applied(client->learner, clock_boot_ms(), &entry, &result, &client->output);
         client_finish_call(client);
         if (client->changes.count > 0 && client->events.told != NULL)
@@ -75,7 +75,7 @@ void client_show(struct client *client, struct state *loaded)
     if (state_zxid(before) > 0 && client->events.resync != NULL)
         client->events.resync(client->events.arg, before);
     state_free(before);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_loaded(client->learner, clock_boot_ms(), client->tree.state, &client->output);
     client_finish_call(client);
 }

@@ -49,9 +49,9 @@ void client_view_stop(struct client *client)
     client->view.pending.len = 0;
     client->view.must_reload = false;
     missed_free(&client->view.missed);
-    pthread_rwlock_wrlock(&client->tree.lock);
+    rwlock_write(&client->tree.lock);
     leaving_end(&client->view.leaving, client->tree.state, UINT64_MAX);
-    pthread_rwlock_unlock(&client->tree.lock);
+    rwlock_unlock(&client->tree.lock);
 }
 
 bool client_tell_missed(struct client *client, struct changes *difference,
@@ -208,7 +208,7 @@ void client_subscribe(struct client *client, enum subscription_kind kind, uint64
     struct subscribe_item successor;
     const bool has_successor =
         (kind == SUBSCRIBE_CONTENT || kind == SUBSCRIBE_FETCH) && find_successor(client, id, name, &successor);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (kind == SUBSCRIBE_NEXT_CONTENT && client->view.can_spare &&
         client->view.next_content_count < LIMIT_NEXT_CONTENTS)
         client->view.next_contents[client->view.next_content_count++] = id;
@@ -226,28 +226,28 @@ void client_subscribe(struct client *client, enum subscription_kind kind, uint64
         wait->done = done;
         wait->arg = arg;
     }
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     if (refused)
         done(arg, &(struct result){.code = ERR_OUTCOME_UNKNOWN});
 }
 
 bool client_awaits(struct client *client, uint64_t id)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     const struct subscribe_wait *wait = client->view.waits;
     while (wait != NULL && wait->ask.id != id)
         wait = wait->next;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     return wait != NULL;
 }
 
 void client_subscribe_ahead(struct client *client, enum subscription_kind kind, uint64_t id)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     if (client->view.attached && !nobody_answers(client) && !learner_closed(client->learner) &&
         find_joinable(&client->view, kind, id) == NULL)
         request_subscription(client, kind, id, NULL);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 /* --- unsubscribing --- */
@@ -263,7 +263,7 @@ static bool is_held(const struct state *state, const struct node *node)
  * request that confirms it (leaving.h) names no znode, and is of a kind that needs no room for a subscription. */
 static void send_unsubscribe(struct client *client, const struct message_unsubscribe *unsubscribe)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     for (struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->joinable = false;
     if (client->view.attached)
@@ -273,7 +273,7 @@ static void send_unsubscribe(struct client *client, const struct message_unsubsc
         leaving_sent(&client->view.leaving, confirmation.number);
         client_view_send(client, &confirmation, 1);
     }
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 /* Removes a znode, or only its content, from the view. Returns false if it must stay. */
@@ -287,9 +287,9 @@ static bool leave_node(struct client *client, const struct node *node, bool (*un
     if (view->all || !is_held(client->tree.state, node) || keeps_pass(view->keeps, id) ||
         !leaving_has_room(&view->leaving, id) || !unused(arg, id))
         return false;
-    pthread_rwlock_wrlock(&client->tree.lock);
+    rwlock_write(&client->tree.lock);
     leaving_add(&view->leaving, client->tree.state, id);
-    pthread_rwlock_unlock(&client->tree.lock);
+    rwlock_unlock(&client->tree.lock);
     return true;
 }
 
@@ -331,11 +331,11 @@ static bool leave_content(struct client *client, const struct node *node, bool (
     if (!client->view.knows_content || !node_is_large_file(node) || data_is_absent(node_data(node)) ||
         client_keeps(client, node))
         return false;
-    pthread_rwlock_wrlock(&client->tree.lock);
+    rwlock_write(&client->tree.lock);
     const bool drops = unused(arg, id);
     if (drops)
         view_drop_content(client->tree.state, id);
-    pthread_rwlock_unlock(&client->tree.lock);
+    rwlock_unlock(&client->tree.lock);
     return drops;
 }
 
@@ -401,9 +401,9 @@ static void repeat_cancelled(struct client *client, struct subscribe_wait *taken
 
 void client_view_answered(struct client *client, uint64_t number)
 {
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     struct subscribe_wait *taken = take_waits(&client->view, number, true);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     repeat_cancelled(client, taken);
     subscribe_waits_tell(taken, ERR_OK);
 }
@@ -416,10 +416,10 @@ static void follow_keeps(struct client *client)
     keeps_follow(client->view.keeps, client->tree.state, &asks);
     if (asks.count == 0)
         return;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     asks.list[asks.count - 1].number = ++client->view.asked;
     client_view_send(client, asks.list, asks.count);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     free(asks.list);
 }
 
@@ -432,7 +432,7 @@ static void announce_step(struct client *client)
     struct result result = {.none = true};
     if (step->changes.count > 0 && events->changes != NULL)
         events->changes(events->arg, &step->changes);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     struct entry entry = {.zxid = state_zxid(state), .stamp_ns = state_stamp_ns(state), .request.kind = OP_NOOP};
     if (step->answered) {
         struct client_identity identity;
@@ -455,19 +455,19 @@ static void announce_step(struct client *client)
 static void prolong_waits(struct client *client)
 {
     const uint64_t until_ms = clock_boot_ms() + client->op_timeout_ms;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     for (struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
         wait->until_ms = until_ms;
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 /* Large content is arriving within one step. No answer and no result can pass it, so none is late. */
 static void note_long_step(struct client *client)
 {
     prolong_waits(client);
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     learner_note_long_step(client->learner);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
 }
 
 static int take_live_step(struct client *client, struct bytes records)
@@ -476,9 +476,9 @@ static int take_live_step(struct client *client, struct bytes records)
     const struct client_events *events = &client->events;
     if (events->changing != NULL)
         events->changing(events->arg);
-    pthread_rwlock_wrlock(&client->tree.lock);
+    rwlock_write(&client->tree.lock);
     int code = view_install(client->tree.state, records, step);
-    pthread_rwlock_unlock(&client->tree.lock);
+    rwlock_unlock(&client->tree.lock);
     if (code == ERR_OK && step->relinked_count > 0 && events->relinked != NULL)
         events->relinked(events->arg, step->relinked, step->relinked_count);
     if (code == ERR_OK && step->last_id != 0 && events->last_content != NULL)
@@ -501,9 +501,9 @@ static int take_step(struct client *client, struct bytes *records, size_t *len)
         return code;
     const struct bytes step = {records->at, *len};
     client->view.installed += *len;
-    pthread_mutex_lock(&client->mutex);
+    mutex_lock(&client->mutex);
     client->view.step.body = learner_step_body(client->learner, step);
-    pthread_mutex_unlock(&client->mutex);
+    mutex_unlock(&client->mutex);
     code = client->view.loading != NULL ? client_view_load(client, step) : take_live_step(client, step);
     data_unref(client->view.step.body);
     client->view.step.body = NULL;

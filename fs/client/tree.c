@@ -5,11 +5,7 @@
 
 void tree_open(struct tree *tree)
 {
-    pthread_rwlockattr_t attributes;
-    pthread_rwlockattr_init(&attributes);
-    pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
-    pthread_rwlock_init(&tree->lock, &attributes);
-    pthread_rwlockattr_destroy(&attributes);
+    rwlock_init(&tree->lock, RANK_TREE);
     tree->state = state_new();
     tree->arena = arena_new();
     tree->loader = NULL;
@@ -20,7 +16,7 @@ void tree_close(struct tree *tree)
     tree_load_stop(tree);
     arena_free(tree->arena);
     state_free(tree->state);
-    pthread_rwlock_destroy(&tree->lock);
+    rwlock_destroy(&tree->lock);
 }
 
 int tree_apply(struct tree *tree, struct bytes encoded, struct entry *entry, struct result *result,
@@ -33,9 +29,9 @@ int tree_apply(struct tree *tree, struct bytes encoded, struct entry *entry, str
     *known = entry->zxid <= state_zxid(tree->state);
     if (*known)
         return ERR_OK;
-    pthread_rwlock_wrlock(&tree->lock);
+    rwlock_write(&tree->lock);
     state_apply(tree->state, entry, result, changes);
-    pthread_rwlock_unlock(&tree->lock);
+    rwlock_unlock(&tree->lock);
     return ERR_OK;
 }
 
@@ -62,9 +58,9 @@ int tree_load_end(struct tree *tree, struct state **loaded)
 struct state *tree_exchange(struct tree *tree, struct state *loaded)
 {
     struct state *before = tree->state;
-    pthread_rwlock_wrlock(&tree->lock);
+    rwlock_write(&tree->lock);
     tree->state = loaded;
-    pthread_rwlock_unlock(&tree->lock);
+    rwlock_unlock(&tree->lock);
     return before;
 }
 

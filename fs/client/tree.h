@@ -2,13 +2,12 @@
 #ifndef PACT_TREE_H
 #define PACT_TREE_H
 
-#include <pthread.h>
-
+#include "fs/client/ranked_lock.h"
 #include "proto/codec.h"
 #include "replica/state/state.h"
 
 struct tree {
-    pthread_rwlock_t lock; /* one thread changes the tree, others read; the writer goes first */
+    struct rwlock lock; /* one thread changes the tree, others read; the writer goes first */
     struct state *state;
     struct arena *arena;            /* of the entry being applied */
     struct snapshot_loader *loader; /* NULL: no snapshot is being loaded */

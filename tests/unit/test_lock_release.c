@@ -14,7 +14,9 @@
 enum { FILE_ID = 7, OWNER = 9, SENT_MAX = 4 };
 
 static struct mount mount = {.own_session = 1};
-static struct locks locks = {.mount = &mount, .order = PTHREAD_MUTEX_INITIALIZER, .mutex = PTHREAD_MUTEX_INITIALIZER};
+static struct locks locks = {.mount = &mount,
+                             .order = {PTHREAD_MUTEX_INITIALIZER, RANK_LOCK_ORDER},
+                             .mutex = {PTHREAD_MUTEX_INITIALIZER, RANK_LOCK_TABLE}};
 static bool has_quorum;
 static struct request sent[SENT_MAX];
 static size_t sent_count;

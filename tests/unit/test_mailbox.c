@@ -28,7 +28,7 @@
 enum { GREETING_BYTES = 8, FEW_DESCRIPTORS = 512 };
 
 static struct mailbox *mailbox;
-static uint16_t port_number;
+static uint16_t held_port;
 static unsigned messages;
 static size_t last_len;
 static struct rlimit usual;
@@ -37,8 +37,8 @@ static void open_at(const char *host)
 {
     char address[32], text[256] = "";
     hold_address(address, sizeof address);
-    port_number = port_in(address);
-    snprintf(address, sizeof address, "%s:%u", host, port_number);
+    held_port = port_in(address);
+    snprintf(address, sizeof address, "%s:%u", host, held_port);
     assert_int_equal(mailbox_open(address, &mailbox, text, sizeof text), ERR_OK);
     assert_string_equal(text, "");
     messages = 0;
@@ -86,7 +86,7 @@ static int new_socket(void)
 static bool connects(int fd)
 {
     const struct sockaddr_in at = {
-        .sin_family = AF_INET, .sin_port = htons(port_number), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        .sin_family = AF_INET, .sin_port = htons(held_port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     return connect(fd, (const struct sockaddr *)&at, sizeof at) == 0;
 }
 
@@ -306,7 +306,7 @@ static void a_port_that_is_taken_is_refused(void **state)
     char address[32], text[256];
     struct mailbox *second;
     open_at("127.0.0.1");
-    snprintf(address, sizeof address, "127.0.0.1:%u", port_number);
+    snprintf(address, sizeof address, "127.0.0.1:%u", held_port);
     assert_int_equal(mailbox_open(address, &second, text, sizeof text), ERR_BUSY);
     assert_non_null(strstr(text, address));
 }

@@ -1,20 +1,4 @@
-/* The protocol half of the client.
- *
- * Invariants:
- *  1. The numbers of a session are 1, 2, 3… in the order of submission, given at the first send, none left out.
- *     Only a request with client_terms.overtakes can get its number before an earlier one.
- *  2. A number, once given, is sent with its own request or, if that was abandoned, with a no-op; the first one logged
- *     wins. It stays in the list until its entry is applied, or a snapshot shows that it was, or the session ends.
- *  3. Nothing is ever sent under another session than the one that numbered it.
- *  4. Each request that was accepted completes exactly once. Without a number: with a code that says it was certainly
- *     not done. With one: with what apply gave, or with OUTCOME_UNKNOWN.
- *  5. The tree is of one cluster and never goes back: a replica that offers another or an older one is left; also
- *     than the learner before showed, whose handover this one has.
- *  6. No request gets a number later than 7/8 of the session's timeout after the sending of the last heartbeat that
- *     was acknowledged. (A session is *declared* expired by learner_tick alone, so that acknowledgements which arrived
- *     while this process stood still are seen before.)
- *  7. The parts of a draft are followed by their request, or else by another request or a no-op, which ends the draft.
- *     Overtaking requests can lie in between.
+/* The protocol half of the client. learner_internal.h has its invariants.
  *
  *  phase     event                          → phase      what is done
  *  DOWN      up                             → ATTACHING  ATTACH, with the session or the nonce of a new one; as long as

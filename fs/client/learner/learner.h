@@ -182,4 +182,7 @@ bool learner_ready(const struct learner *learner); /* was once as new as the com
 void learner_identity(const struct learner *learner, struct client_identity *identity);
 void learner_info(const struct learner *learner, uint64_t now_ms, struct client_info *info); /* all but `server` */
 
+/* Asserts the invariants of learner_internal.h. With PACT_CHECKS, the client calls it after each input. */
+void learner_check(const struct learner *learner);
+
 #endif

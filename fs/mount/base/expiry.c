@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/notifier.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -24,7 +25,7 @@ struct expiry {
     pthread_t thread;
     _Atomic uint64_t directory; /* The parent of the name that is being sent, or 0. */
 
-    pthread_mutex_t lock;
+    struct mutex lock;
     pthread_cond_t work, progress; /* CLOCK_MONOTONIC */
     struct name *list, **tail;
     uint64_t added, sent; /* These count names. */
@@ -48,7 +49,7 @@ static void send_queued(struct expiry *expiry)
     const uint64_t added = expiry->added;
     expiry->list = NULL;
     expiry->tail = &expiry->list;
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     for (const struct name *name = list; name; name = name->next) {
         atomic_store(&expiry->directory, name->parent);
         expiry->send(expiry->session, name->parent == expiry->root ? FUSE_ROOT_ID : name->parent, name->name,
@@ -56,7 +57,7 @@ static void send_queued(struct expiry *expiry)
     }
     atomic_store(&expiry->directory, 0);
     free_names(list);
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     expiry->sent = added;
     pthread_cond_broadcast(&expiry->progress);
 }
@@ -65,15 +66,15 @@ static void *expire_main(void *arg)
 {
     struct expiry *expiry = arg;
     notifier_close_files(expiry->session, expiry->background);
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     while (!expiry->stopping)
         if (expiry->list)
             send_queued(expiry);
         else
-            pthread_cond_wait(&expiry->work, &expiry->lock);
+            mutex_wait(&expiry->lock, &expiry->work, NULL);
     expiry->running = false;
     pthread_cond_broadcast(&expiry->progress);
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     return NULL;
 }
 
@@ -82,7 +83,7 @@ struct expiry *expiry_new(expiry_sender *send)
     struct expiry *expiry = mem_new(sizeof *expiry);
     expiry->send = send;
     expiry->tail = &expiry->list;
-    pthread_mutex_init(&expiry->lock, NULL);
+    mutex_init(&expiry->lock, RANK_EXPIRY);
     condition_init(&expiry->work);
     condition_init(&expiry->progress);
     return expiry;
@@ -90,12 +91,12 @@ struct expiry *expiry_new(expiry_sender *send)
 
 bool expiry_start(struct expiry *expiry, const struct mount *mount)
 {
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     expiry->session = mount->session;
     expiry->root = mount->root;
     expiry->background = mount->background;
     const bool running = expiry->running = thread_start_unsignalled(&expiry->thread, expire_main, expiry);
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     return running;
 }
 
@@ -103,14 +104,14 @@ bool expiry_start(struct expiry *expiry, const struct mount *mount)
 static bool end_expiry_thread(struct expiry *expiry)
 {
     const struct timespec until = clock_at_ms(clock_ms() + NOTIFIER_STOP_MS);
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     const bool started = expiry->running;
     expiry->stopping = true;
     pthread_cond_signal(&expiry->work);
-    while (expiry->running && !pthread_cond_timedwait(&expiry->progress, &expiry->lock, &until))
+    while (expiry->running && !mutex_wait(&expiry->lock, &expiry->progress, &until))
         ;
     const bool ended = !expiry->running;
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     if (!ended)
         pthread_detach(expiry->thread);
     else if (started)
@@ -125,7 +126,7 @@ void expiry_free(struct expiry *expiry)
     free_names(expiry->list);
     pthread_cond_destroy(&expiry->work);
     pthread_cond_destroy(&expiry->progress);
-    pthread_mutex_destroy(&expiry->lock);
+    mutex_destroy(&expiry->lock);
     free(expiry);
 }
 
@@ -133,20 +134,20 @@ uint64_t expiry_add(struct expiry *expiry, uint64_t parent, const char *name)
 {
     struct name *added = mem_alloc(sizeof *added);
     *added = (struct name){parent, mem_text(name), NULL};
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     *expiry->tail = added;
     expiry->tail = &added->next;
     const uint64_t ticket = ++expiry->added;
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     pthread_cond_signal(&expiry->work);
     return ticket;
 }
 
 uint64_t expiry_sent(struct expiry *expiry)
 {
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     const uint64_t sent = expiry->sent;
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     return sent;
 }
 
@@ -158,11 +159,11 @@ uint64_t expiry_directory(const struct expiry *expiry)
 bool expiry_wait(struct expiry *expiry, uint64_t ms)
 {
     const struct timespec until = clock_at_ms(clock_ms() + ms);
-    pthread_mutex_lock(&expiry->lock);
+    mutex_lock(&expiry->lock);
     const uint64_t added = expiry->added;
-    while (expiry->running && expiry->sent < added && !pthread_cond_timedwait(&expiry->progress, &expiry->lock, &until))
+    while (expiry->running && expiry->sent < added && !mutex_wait(&expiry->lock, &expiry->progress, &until))
         ;
     const bool sent = expiry->sent >= added;
-    pthread_mutex_unlock(&expiry->lock);
+    mutex_unlock(&expiry->lock);
     return sent;
 }

@@ -5,10 +5,8 @@
  * handler that reads answers from the tree under client_lock. So a stuck replica, a stuck ghost or a stuck process
  * never uses up the FUSE threads.
  *
- * Locks, in the order in which they may be taken: a handle's, then one of client_lock, that of the files (file.h), of
- * the inodes (inode.h) or of the templates (template.h). Under client_lock only the locks of the files and of the
- * inodes may be taken, in this order. Before all of them, but after a handle's, comes the gate of cache.h. Nothing is
- * sent to the kernel under any but a handle's and the gate. */
+ * fs/client/ranked_lock.h has the order of the locks. Nothing is sent to the kernel under the lock of the tree, the
+ * files, the inodes or the templates. */
 #ifndef PACT_MOUNT_H
 #define PACT_MOUNT_H
 

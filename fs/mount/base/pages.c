@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/notifier.h"
 #include "proto/base/memory.h"
@@ -29,7 +30,7 @@ struct truncation {
 };
 
 struct pages {
-    pthread_mutex_t lock;
+    struct mutex lock;
     pthread_cond_t work, progress; /* CLOCK_MONOTONIC */
     struct fuse_session *session;
     bool background, stopping;
@@ -48,16 +49,16 @@ static void notify_kernel(struct pages *pages, struct drop *drop)
     drop->due = false;
     drop->taken = true;
     const fuse_ino_t nodeid = drop->nodeid;
-    pthread_mutex_unlock(&pages->lock);
+    mutex_unlock(&pages->lock);
     fuse_lowlevel_notify_inval_inode(pages->session, nodeid, 0, 0);
-    pthread_mutex_lock(&pages->lock);
+    mutex_lock(&pages->lock);
     struct last_byte last = drop->last;
     if (last.size && !drop->due && !pages->stopping) {
         struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last.value);
         bytes.buf[0].mem = &last.value;
-        pthread_mutex_unlock(&pages->lock);
+        mutex_unlock(&pages->lock);
         fuse_lowlevel_notify_store(pages->session, nodeid, (off_t)last.size - 1, &bytes, 0);
-        pthread_mutex_lock(&pages->lock);
+        mutex_lock(&pages->lock);
     }
     drop->taken = false;
     if (drop->due)
@@ -72,18 +73,18 @@ static void *run_drops(void *arg)
 {
     struct pages *pages = arg;
     notifier_close_files(pages->session, pages->background);
-    pthread_mutex_lock(&pages->lock);
+    mutex_lock(&pages->lock);
     while (!pages->stopping) {
         struct drop *drop;
         DL_SEARCH_SCALAR(pages->drops, drop, taken, false);
         if (drop)
             notify_kernel(pages, drop);
         else
-            pthread_cond_wait(&pages->work, &pages->lock);
+            mutex_wait(&pages->lock, &pages->work, NULL);
     }
     pages->running--;
     pthread_cond_broadcast(&pages->progress);
-    pthread_mutex_unlock(&pages->lock);
+    mutex_unlock(&pages->lock);
     return NULL;
 }
 
@@ -105,7 +106,7 @@ static void add_thread(struct pages *pages, const struct mount *mount)
 struct pages *pages_new(void)
 {
     struct pages *pages = mem_new(sizeof *pages);
-    pthread_mutex_init(&pages->lock, NULL);
+    mutex_init(&pages->lock, RANK_PAGES);
     condition_init(&pages->work);
     condition_init(&pages->progress);
     return pages;
@@ -115,13 +116,13 @@ struct pages *pages_new(void)
 static bool end_page_threads(struct pages *pages)
 {
     const struct timespec until = clock_at_ms(clock_ms() + NOTIFIER_STOP_MS);
-    pthread_mutex_lock(&pages->lock);
+    mutex_lock(&pages->lock);
     pages->stopping = true;
     pthread_cond_broadcast(&pages->work);
-    while (pages->running && !pthread_cond_timedwait(&pages->progress, &pages->lock, &until))
+    while (pages->running && !mutex_wait(&pages->lock, &pages->progress, &until))
         ;
     const bool ended = !pages->running;
-    pthread_mutex_unlock(&pages->lock);
+    mutex_unlock(&pages->lock);
     for (unsigned i = 0; i < pages->thread_count; i++)
         (void)(ended ? pthread_join(pages->threads[i], NULL) : pthread_detach(pages->threads[i]));
     return ended;
@@ -143,7 +144,7 @@ void pages_free(struct pages *pages)
     }
     pthread_cond_destroy(&pages->work);
     pthread_cond_destroy(&pages->progress);
-    pthread_mutex_destroy(&pages->lock);
+    mutex_destroy(&pages->lock);
     free(pages);
 }
 
@@ -169,7 +170,7 @@ void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, st
 {
     struct pages *pages = mount->pages;
     struct drop *drop;
-    pthread_mutex_lock(&pages->lock);
+    mutex_lock(&pages->lock);
     DL_SEARCH_SCALAR(pages->drops, drop, ino, ino);
     if (!drop) {
         drop = mem_new(sizeof *drop);
@@ -185,8 +186,8 @@ void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, st
         add_thread(pages, mount);
     pthread_cond_signal(&pages->work);
     while (can_await(pages, ino))
-        pthread_cond_wait(&pages->progress, &pages->lock);
-    pthread_mutex_unlock(&pages->lock);
+        mutex_wait(&pages->lock, &pages->progress, NULL);
+    mutex_unlock(&pages->lock);
 }
 
 /* --- truncations --- */
@@ -199,11 +200,11 @@ void pages_note_request(struct pages *pages, const void *request, size_t len)
         return;
     struct truncation *truncation = mem_alloc(sizeof *truncation);
     *truncation = (struct truncation){.unique = header->unique, .ino = header->nodeid};
-    pthread_mutex_lock(&pages->lock);
+    mutex_lock(&pages->lock);
     DL_APPEND(pages->truncations, truncation);
     atomic_store(&pages->truncating, true);
     pthread_cond_broadcast(&pages->progress);
-    pthread_mutex_unlock(&pages->lock);
+    mutex_unlock(&pages->lock);
 }
 
 void pages_note_reply(struct pages *pages, uint64_t unique)
@@ -211,11 +212,11 @@ void pages_note_reply(struct pages *pages, uint64_t unique)
     struct truncation *truncation;
     if (!atomic_load(&pages->truncating))
         return;
-    pthread_mutex_lock(&pages->lock);
+    mutex_lock(&pages->lock);
     DL_SEARCH_SCALAR(pages->truncations, truncation, unique, unique);
     if (truncation)
         DL_DELETE(pages->truncations, truncation);
     atomic_store(&pages->truncating, pages->truncations != NULL);
-    pthread_mutex_unlock(&pages->lock);
+    mutex_unlock(&pages->lock);
     free(truncation);
 }

@@ -18,11 +18,11 @@
 #include "fs/mount/cache/cache.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache_names.h"
 #include "fs/mount/cache/inode.h"
@@ -41,7 +41,7 @@ enum { ASKED_MS = 60000 };
 
 struct cache {
     struct mount *mount;
-    pthread_rwlock_t gate;
+    struct rwlock gate;
     struct cache_names *names; /* NULL: none are kept */
     _Atomic bool on;
     _Atomic uint64_t inherited_ms; /* Until then the kernel may have names of the previous worker that are gone. */
@@ -50,12 +50,8 @@ struct cache {
 struct cache *cache_new(struct mount *mount)
 {
     struct cache *cache = mem_new(sizeof *cache);
-    pthread_rwlockattr_t attributes;
     cache->mount = mount;
-    pthread_rwlockattr_init(&attributes);
-    pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
-    pthread_rwlock_init(&cache->gate, &attributes);
-    pthread_rwlockattr_destroy(&attributes);
+    rwlock_init(&cache->gate, RANK_GATE);
     return cache;
 }
 
@@ -78,7 +74,7 @@ void cache_start(struct cache *cache)
 {
     struct mount *mount = cache->mount;
     const bool caches = mount->kernel_permissions && !mount->linearizable;
-    pthread_rwlock_wrlock(&cache->gate);
+    rwlock_write(&cache->gate);
     inodes_take_over(mount->inodes);
     inodes_follow_all(mount);
     if (caches) {
@@ -86,14 +82,14 @@ void cache_start(struct cache *cache)
         cache->names = mount->versions ? NULL : cache_names_new(mount); /* versions.h keeps its own names. */
         atomic_store(&cache->inherited_ms, mount->resumed ? cached_until_ms() : 0);
     }
-    pthread_rwlock_unlock(&cache->gate);
+    rwlock_unlock(&cache->gate);
     atomic_store(&cache->on, caches);
 }
 
 void cache_free(struct cache *cache)
 {
     cache_names_free(cache->names);
-    pthread_rwlock_destroy(&cache->gate);
+    rwlock_destroy(&cache->gate);
     free(cache);
 }
 
@@ -101,12 +97,12 @@ void cache_free(struct cache *cache)
 
 void cache_begin_read(struct cache *cache)
 {
-    pthread_rwlock_rdlock(&cache->gate);
+    rwlock_read(&cache->gate);
 }
 
 void cache_end_read(struct cache *cache)
 {
-    pthread_rwlock_unlock(&cache->gate);
+    rwlock_unlock(&cache->gate);
 }
 
 bool cache_is_overdue(struct cache *cache, uint64_t directory, uint64_t *ticket)
@@ -241,7 +237,7 @@ static void forget_touched(const struct cache *cache, const struct change *chang
 
 void cache_changing(struct cache *cache)
 {
-    pthread_rwlock_wrlock(&cache->gate);
+    rwlock_write(&cache->gate);
 }
 
 void cache_changed(struct cache *cache, const struct changes *changes)
@@ -249,7 +245,7 @@ void cache_changed(struct cache *cache, const struct changes *changes)
     size_t count = changes && atomic_load(&cache->on) ? changes->count : 0;
     for (size_t i = 0; i < count; i++)
         forget_touched(cache, &changes->list[i]);
-    pthread_rwlock_unlock(&cache->gate);
+    rwlock_unlock(&cache->gate);
     if (count)
         cache_resynced(cache, changes);
 }
@@ -259,7 +255,7 @@ void cache_replaced(struct cache *cache)
 {
     if (atomic_load(&cache->on))
         forget_all_attrs(cache);
-    pthread_rwlock_unlock(&cache->gate);
+    rwlock_unlock(&cache->gate);
 }
 
 void cache_caught_up(struct cache *cache)
@@ -276,11 +272,11 @@ void cache_resynced(struct cache *cache, const struct changes *changes)
     const size_t count = cache_names_wait(cache->names, &directories);
     if (!count)
         return;
-    pthread_rwlock_wrlock(&cache->gate);
+    rwlock_write(&cache->gate);
     for (size_t i = 0; i < count; i++) {
         inodes_bar(cache->mount->inodes, directories[i], BAR_PATHS, cached_until_ms());
         if (inodes_take_attr(cache->mount->inodes, directories[i]))
             cache_forget_attr(cache->mount, directories[i]);
     }
-    pthread_rwlock_unlock(&cache->gate);
+    rwlock_unlock(&cache->gate);
 }

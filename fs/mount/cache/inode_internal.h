@@ -2,9 +2,9 @@
 #ifndef PACT_INODE_INTERNAL_H
 #define PACT_INODE_INTERNAL_H
 
-#include <pthread.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/xattrs.h"
 #include "fs/mount/cache/inode.h"
 
@@ -54,7 +54,7 @@ struct inode {
 };
 
 struct inodes {
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct handover *handover;
     bool inherits; /* This worker has taken over from a previous one. */
     struct inode *table;

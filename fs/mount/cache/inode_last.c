@@ -84,13 +84,13 @@ static void follow_id(struct inodes *inodes, const struct state *state, uint64_t
 static const struct state *lock_both(struct mount *mount)
 {
     const struct state *state = client_lock(mount->client);
-    pthread_mutex_lock(&mount->inodes->lock);
+    mutex_lock(&mount->inodes->lock);
     return state;
 }
 
 static void unlock_both(struct mount *mount)
 {
-    pthread_mutex_unlock(&mount->inodes->lock);
+    mutex_unlock(&mount->inodes->lock);
     client_unlock(mount->client);
 }
 
@@ -128,7 +128,7 @@ void inodes_follow_all(struct mount *mount)
 static int read_last(struct inodes *inodes, uint64_t id, struct node_stat *stat, struct data **data,
                      struct xattrs *xattrs)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     const struct inode *inode = find_with_state(inodes, id);
     const bool found = inode && (!data || inode->last.has_data);
     if (found) {
@@ -139,7 +139,7 @@ static int read_last(struct inodes *inodes, uint64_t id, struct node_stat *stat,
         *data = data_ref(inode->last.data);
     if (found && xattrs)
         *xattrs = xattrs_copy(inode->last.xattrs.packed, inode->last.xattrs.acl);
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
     return found ? ERR_OK : ERR_NO_NODE;
 }
 
@@ -188,49 +188,49 @@ bool inode_remains(struct mount *mount, uint64_t id, struct stat *attr)
 
 void inodes_begin_state(struct inodes *inodes, const struct node_stat *stat)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, stat->id);
     if (inode && !inode->last.stat.id)
         inode->last.stat = *stat;
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }
 
 void inodes_set_attr(struct inodes *inodes, uint64_t id, const struct op_set_attr *op)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = find_with_state(inodes, id);
     if (inode)
         inode_set_attr(&inode->last.stat, op, clock_wall_ns());
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }
 
 void inodes_set_data(struct inodes *inodes, uint64_t id, struct data *data)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = find_with_state(inodes, id);
     if (inode) {
         inode->last.stat.size = data_size(data);
         keep_data(inodes, inode, data);
         count_removed(inodes, inode);
     }
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }
 
 int inodes_change_xattr(struct inodes *inodes, uint64_t id, const struct op_xattr *op, bool removes)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = find_with_state(inodes, id);
     const int code = inode ? xattrs_change(&inode->last.xattrs, op, removes) : ERR_NO_NODE;
     if (code == ERR_OK)
         inode->last.stat.ctime_ns = clock_wall_ns();
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
     return code;
 }
 
 void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int64_t *mtime_ns)
 {
     const int64_t now_ns = clock_wall_ns();
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = find_with_state(inodes, id);
     if (inode) {
         struct node_stat *stat = &inode->last.stat;
@@ -238,5 +238,5 @@ void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int6
         stat->ctime_ns = now_ns;
         stat->mode = by_user ? written_without_set_id(stat->mode) : stat->mode;
     }
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }

@@ -18,7 +18,7 @@ static struct handover_named *take_slot(struct inodes *inodes)
 
 void inodes_set_named(struct inodes *inodes, fuse_ino_t nodeid, uint64_t id)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *unnamed = inode_find_or_add(inodes, nodeid);
     struct inode *znode = inode_count_up(inodes, id, unnamed->lookups);
     unnamed->lookups = 0;
@@ -28,15 +28,15 @@ void inodes_set_named(struct inodes *inodes, fuse_ino_t nodeid, uint64_t id)
         znode->left->nodeid = nodeid;
         atomic_store(&znode->left->id, id);
     }
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }
 
 uint64_t inodes_named(struct inodes *inodes, fuse_ino_t nodeid)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     const struct inode *inode = inode_find(inodes, nodeid);
     const uint64_t id = inode ? inode->named_id : 0;
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
     return id;
 }
 
@@ -44,10 +44,10 @@ fuse_ino_t inodes_nodeid(struct inodes *inodes, fuse_ino_t ino)
 {
     if (!atomic_load(&inodes->handover->named_count)) /* Most mounts never link such a file, and need no lock. */
         return ino;
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     const struct inode *inode = ino == FUSE_ROOT_ID ? NULL : inode_find(inodes, ino);
     const fuse_ino_t nodeid = inode && inode->nodeid ? inode->nodeid : ino;
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
     return nodeid;
 }
 

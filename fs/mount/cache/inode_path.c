@@ -39,7 +39,7 @@ void inode_free_path(struct inode *inode)
 
 void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
     if (inode) {
         take_finder(inode, tid);
@@ -50,24 +50,24 @@ void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent
         free(inode->found_as);
         inode->found_as = mem_text(name);
     }
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }
 
 uint64_t inodes_found_as(struct inodes *inodes, uint64_t id, char name[LIMIT_NAME_BYTES + 1])
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     const struct inode *inode = inode_find(inodes, id);
     const uint64_t parent = inode ? inode->found_in : 0;
     if (parent)
         snprintf(name, LIMIT_NAME_BYTES + 1, "%s", inode->found_as);
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
     return parent;
 }
 
 void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms)
 {
     inodes_bar(inodes, id, BAR_NAME, until_ms);
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
     if (inode) {
         struct finder *finder = mem_alloc(sizeof *finder);
@@ -75,14 +75,14 @@ void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t 
         take_finder(inode, tid);
         LL_PREPEND(inode->finders, finder);
     }
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
 }
 
 bool inodes_take_current(struct inodes *inodes, uint64_t id, pid_t tid)
 {
-    pthread_mutex_lock(&inodes->lock);
+    mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
     const bool current = inode && take_finder(inode, tid);
-    pthread_mutex_unlock(&inodes->lock);
+    mutex_unlock(&inodes->lock);
     return current;
 }

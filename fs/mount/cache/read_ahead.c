@@ -1,8 +1,8 @@
 #include "fs/mount/cache/read_ahead.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
+#include "fs/client/ranked_lock.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
@@ -33,7 +33,7 @@ struct batch {
 };
 
 struct read_ahead {
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct walker walker;
     struct batch batches[BATCHES];
 };
@@ -41,13 +41,13 @@ struct read_ahead {
 struct read_ahead *read_ahead_new(void)
 {
     struct read_ahead *ahead = mem_new(sizeof *ahead);
-    pthread_mutex_init(&ahead->lock, NULL);
+    mutex_init(&ahead->lock, RANK_READ_AHEAD);
     return ahead;
 }
 
 void read_ahead_free(struct read_ahead *ahead)
 {
-    pthread_mutex_destroy(&ahead->lock);
+    mutex_destroy(&ahead->lock);
     free(ahead);
 }
 
@@ -66,12 +66,12 @@ static unsigned note_step(struct read_ahead *ahead, const struct state *state, c
 {
     struct walker *walker = &ahead->walker;
     const uint64_t now_ms = clock_ms();
-    pthread_mutex_lock(&ahead->lock);
+    mutex_lock(&ahead->lock);
     const bool goes_on = walker->tid == tid && now_ms - walker->opened_ms < WALK_PAUSE_MS;
     const bool beside = goes_on && is_beside(state, directory, state_node(state, walker->directory));
     const unsigned steps = goes_on ? walker->steps : 0;
     *walker = (struct walker){tid, node_own_id(directory), now_ms, steps + (beside && steps < WALK_AHEAD)};
-    pthread_mutex_unlock(&ahead->lock);
+    mutex_unlock(&ahead->lock);
     return beside ? steps : 0;
 }
 
@@ -108,13 +108,13 @@ static size_t note_miss(struct read_ahead *ahead, const struct state *state, con
 {
     const uint64_t directory = node_parent_id(node), now_ms = clock_ms();
     struct batch *batch = &ahead->batches[directory % BATCHES];
-    pthread_mutex_lock(&ahead->lock);
+    mutex_lock(&ahead->lock);
     const bool goes_on = batch->directory == directory && now_ms < batch->missed_ms + WALK_PAUSE_MS &&
                          (comes_within(state_node(state, batch->missed), node, 2 * BATCH_MOST) ||
                           comes_within(node_first_child(node_parent(state, node)), NULL, BATCH_LOOK));
     const unsigned misses = goes_on ? (unsigned)number_min(batch->misses + 1, BATCH_DOUBLINGS) : 1;
     *batch = (struct batch){directory, node_own_id(node), now_ms, misses};
-    pthread_mutex_unlock(&ahead->lock);
+    mutex_unlock(&ahead->lock);
     return misses < BATCH_FROM ? 0 : (size_t)1 << misses;
 }
 

@@ -2,18 +2,18 @@
 
 #include <inttypes.h>
 #include <linux/fuse.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fs/client/ranked_lock.h"
 #include "proto/base/memory.h"
 
 enum { KINDS = FUSE_SYNCFS + 1 };
 
 struct calls {
     _Atomic uint64_t count[KINDS];
-    pthread_mutex_t mutex; /* guards `writes` */
+    struct mutex mutex; /* guards `writes` */
     struct histogram writes;
 };
 
@@ -37,13 +37,13 @@ static const char *const names[KINDS] = {
 struct calls *calls_new(void)
 {
     struct calls *calls = mem_new(sizeof *calls);
-    pthread_mutex_init(&calls->mutex, NULL);
+    mutex_init(&calls->mutex, RANK_CALLS);
     return calls;
 }
 
 void calls_free(struct calls *calls)
 {
-    pthread_mutex_destroy(&calls->mutex);
+    mutex_destroy(&calls->mutex);
     free(calls);
 }
 
@@ -58,16 +58,16 @@ void calls_count(struct calls *calls, const void *request, size_t len)
 
 void calls_wrote(struct calls *calls, uint64_t ns)
 {
-    pthread_mutex_lock(&calls->mutex);
+    mutex_lock(&calls->mutex);
     histogram_add(&calls->writes, ns);
-    pthread_mutex_unlock(&calls->mutex);
+    mutex_unlock(&calls->mutex);
 }
 
 void calls_writes(struct calls *calls, struct histogram *writes)
 {
-    pthread_mutex_lock(&calls->mutex);
+    mutex_lock(&calls->mutex);
     *writes = calls->writes;
-    pthread_mutex_unlock(&calls->mutex);
+    mutex_unlock(&calls->mutex);
 }
 
 void calls_each(const struct calls *calls, void (*visit)(void *arg, const char *kind, uint64_t count), void *arg)

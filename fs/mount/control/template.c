@@ -1,10 +1,10 @@
 #include "fs/mount/control/template.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
@@ -24,7 +24,7 @@ struct slot {
 };
 
 struct templates {
-    pthread_mutex_t lock;
+    struct mutex lock;
     size_t next;
     struct slot slots[SLOTS];
 };
@@ -32,13 +32,13 @@ struct templates {
 struct templates *templates_new(void)
 {
     struct templates *templates = mem_new(sizeof *templates);
-    pthread_mutex_init(&templates->lock, NULL);
+    mutex_init(&templates->lock, RANK_TEMPLATES);
     return templates;
 }
 
 void templates_free(struct templates *templates)
 {
-    pthread_mutex_destroy(&templates->lock);
+    mutex_destroy(&templates->lock);
     free(templates);
 }
 
@@ -60,7 +60,7 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     pid_t tgid = process_of(tid);
     if (!tgid || strlen(name) > NAME_BYTES)
         return;
-    pthread_mutex_lock(&templates->lock);
+    mutex_lock(&templates->lock);
     struct slot *slot = slot_find(templates, parent, name, tgid);
     if (!slot) {
         slot = &templates->slots[templates->next];
@@ -71,20 +71,20 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     slot->tgid = tgid;
     slot->until_ms = clock_ms() + MOMENT_MS;
     memcpy(slot->name, name, strlen(name) + 1);
-    pthread_mutex_unlock(&templates->lock);
+    mutex_unlock(&templates->lock);
 }
 
 uint64_t templates_find(struct templates *templates, uint64_t parent, const char *name, pid_t tid)
 {
-    pthread_mutex_lock(&templates->lock);
+    mutex_lock(&templates->lock);
     bool any = slot_find(templates, parent, name, 0);
-    pthread_mutex_unlock(&templates->lock);
+    mutex_unlock(&templates->lock);
     pid_t tgid = any ? process_of(tid) : 0;
     if (!tgid)
         return 0;
-    pthread_mutex_lock(&templates->lock);
+    mutex_lock(&templates->lock);
     const struct slot *slot = slot_find(templates, parent, name, tgid);
     uint64_t id = slot ? slot->id : 0;
-    pthread_mutex_unlock(&templates->lock);
+    mutex_unlock(&templates->lock);
     return id && inquire_creates(tid) == ANSWER_NO ? id : 0;
 }

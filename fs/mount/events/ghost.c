@@ -216,21 +216,21 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
 
 static void announce(struct ghosts *ghosts, push_function *to_queue, const struct changes *changes)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     ghost_queue_pass_time(ghosts->queue, clock_ns());
     for (size_t i = 0; i < changes->count && !ghosts->stopping;)
         i += push_change(ghosts, to_queue, changes, i);
     if (changes->zxid > ghosts->zxid)
         ghosts->zxid = changes->zxid;
     ghosts_note_announced(ghosts);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }
 
 void ghosts_begin(struct ghosts *ghosts)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     pthread_cond_t *who = ghosts_to_wake(ghosts);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     if (who) /* without the lock, which the woken one takes at once */
         pthread_cond_signal(who);
 }
@@ -257,10 +257,10 @@ void ghosts_announce_difference(struct ghosts *ghosts, const struct changes *cha
 
 static void announce_one(struct ghosts *ghosts, const struct ghost_change *change)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     if (!ghosts->stopping)
         ghost_queue_push(ghosts->queue, change);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     ghosts_begin(ghosts);
 }
 
@@ -296,7 +296,7 @@ void ghosts_touch_virtual(struct ghosts *ghosts, fuse_ino_t ino)
 
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     struct ghost_queue_info queue = ghost_queue_info(ghosts->queue);
     *info = (struct ghosts_info){.pending = queue.jobs + queue.differences,
                                  .done = ghosts->done,
@@ -305,13 +305,13 @@ void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info)
                                  .overflows = queue.overflows,
                                  .failed = ghosts->failed,
                                  .refused = atomic_load(&ghosts->refused)};
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }
 
 bool ghosts_caught_up(struct ghosts *ghosts)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     const bool caught_up = !ghosts->catching_up;
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     return caught_up;
 }

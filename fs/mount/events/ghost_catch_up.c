@@ -312,7 +312,7 @@ void *ghosts_catch_up(void *arg)
     struct ghosts *ghosts = arg;
     if (ghosts_separate(ghosts))
         catch_up(ghosts);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     ghosts->catching_up = false;
     ghosts_note_announced(ghosts);
     ghosts_end_thread(ghosts);

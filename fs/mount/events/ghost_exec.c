@@ -5,6 +5,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/request_id.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -34,7 +35,7 @@ struct parked {
 };
 
 struct execs {
-    pthread_mutex_t lock;
+    struct mutex lock;
     pthread_cond_t changed; /* It uses CLOCK_MONOTONIC. */
     struct program *programs;
     struct parked *parked; /* The waiting OPENs, oldest first. Each process in execve has at most one. */
@@ -44,7 +45,7 @@ struct execs {
 struct execs *execs_new(void)
 {
     struct execs *execs = mem_new(sizeof *execs);
-    pthread_mutex_init(&execs->lock, NULL);
+    mutex_init(&execs->lock, RANK_EXECS);
     condition_init(&execs->changed);
     return execs;
 }
@@ -58,7 +59,7 @@ void execs_free(struct execs *execs)
         free(program);
     }
     pthread_cond_destroy(&execs->changed);
-    pthread_mutex_destroy(&execs->lock);
+    mutex_destroy(&execs->lock);
     free(execs);
 }
 
@@ -115,7 +116,7 @@ static bool await_grant(struct execs *execs, struct program *program)
     const struct timespec until = clock_at_ms(clock_ms() + EXEC_SCRIPT_MS);
     const uint64_t grants = program->grants;
     program->waiting++;
-    while (program->grants == grants && !pthread_cond_timedwait(&execs->changed, &execs->lock, &until))
+    while (program->grants == grants && !mutex_wait(&execs->lock, &execs->changed, &until))
         ;
     program->waiting -= program->grants == grants;
     return program->grants != grants;
@@ -123,7 +124,7 @@ static bool await_grant(struct execs *execs, struct program *program)
 
 bool execs_claim(struct execs *execs, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&execs->lock);
+    mutex_lock(&execs->lock);
     struct program *program = add_program(execs, ino);
     bool claimed = !is_starting(program);
     if (claimed)
@@ -131,19 +132,19 @@ bool execs_claim(struct execs *execs, fuse_ino_t ino)
     else
         claimed = await_grant(execs, program);
     drop_if_idle(execs, program);
-    pthread_mutex_unlock(&execs->lock);
+    mutex_unlock(&execs->lock);
     return claimed;
 }
 
 void execs_unclaim(struct execs *execs, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&execs->lock);
+    mutex_lock(&execs->lock);
     struct program *program = find_program(execs, ino);
     program->claims--;
     drop_if_idle(execs, program);
     if (execs->parked)
         pthread_cond_broadcast(&execs->changed);
-    pthread_mutex_unlock(&execs->lock);
+    mutex_unlock(&execs->lock);
 }
 
 /* --- execve --- */
@@ -175,14 +176,14 @@ static void mind_parked(struct execs *execs, open_handler *open)
         const struct timespec until = clock_at_ms(execs->parked->until_ms);
         struct parked *parked = take_parked(execs);
         if (!parked) {
-            pthread_cond_timedwait(&execs->changed, &execs->lock, &until);
+            mutex_wait(&execs->lock, &execs->changed, &until);
             continue;
         }
-        pthread_mutex_unlock(&execs->lock);
+        mutex_unlock(&execs->lock);
         request_set_unique(parked->unique);
         open(parked->req, parked->ino, &parked->fi);
         free(parked);
-        pthread_mutex_lock(&execs->lock);
+        mutex_lock(&execs->lock);
     }
     execs->minded = false;
 }
@@ -193,7 +194,7 @@ void execs_open(struct execs *execs, fuse_req_t req, fuse_ino_t ino, struct fuse
         open(req, ino, fi);
         return;
     }
-    pthread_mutex_lock(&execs->lock);
+    mutex_lock(&execs->lock);
     struct program *program = add_program(execs, ino);
     const bool waits = program->claims > 0;
     program->opens++;
@@ -207,7 +208,7 @@ void execs_open(struct execs *execs, fuse_req_t req, fuse_ino_t ino, struct fuse
     limit_programs(execs);
     if (waits && !execs->minded)
         mind_parked(execs, open);
-    pthread_mutex_unlock(&execs->lock);
+    mutex_unlock(&execs->lock);
     if (!waits)
         open(req, ino, fi);
 }
@@ -217,7 +218,7 @@ void execs_release(struct execs *execs, fuse_ino_t ino, const struct fuse_file_i
 {
     if (!(fi->flags & OPEN_FOR_EXEC))
         return;
-    pthread_mutex_lock(&execs->lock);
+    mutex_lock(&execs->lock);
     struct program *program = find_program(execs, ino);
     if (program && program->opens && !--program->opens) {
         program->claims += program->waiting;
@@ -226,5 +227,5 @@ void execs_release(struct execs *execs, fuse_ino_t ino, const struct fuse_file_i
         pthread_cond_broadcast(&execs->changed);
         drop_if_idle(execs, program);
     }
-    pthread_mutex_unlock(&execs->lock);
+    mutex_unlock(&execs->lock);
 }

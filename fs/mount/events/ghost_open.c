@@ -40,10 +40,10 @@ fuse_ino_t ghost_ino(const struct ghosts *ghosts, uint64_t id)
 int ghost_open_by_id(struct ghosts *ghosts, uint64_t id, int flags)
 {
     fuse_ino_t nodeid = ghost_ino(ghosts, id);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     if (!ghosts->stopping) /* A thread that ghosts_stop has left behind may outlive the mount. */
         nodeid = inodes_nodeid(ghosts->mount->inodes, nodeid);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     return ghost_open_handle(nodeid, flags);
 }
 
@@ -106,12 +106,12 @@ struct place {
 static void find_place(struct ghosts *ghosts, uint64_t id, struct place *place)
 {
     *place = (struct place){0};
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     if (!ghosts->stopping) {
         place->parent = ghost_name_in_view(ghosts, id, place->name, &place->outside);
         place->known = inodes_known(ghosts->mount->inodes, id);
     }
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }
 
 bool ghost_is_outside(struct ghosts *ghosts, uint64_t id)

@@ -42,7 +42,7 @@ pthread_cond_t *ghosts_to_wake(struct ghosts *ghosts)
 static void destroy(struct ghosts *ghosts)
 {
     for (unsigned i = 0; i < ghosts->count; i++)
-        pthread_mutex_destroy(&ghosts->threads[i].lock);
+        mutex_destroy(&ghosts->threads[i].lock);
     ghost_queue_free(ghosts->queue);
     execs_free(ghosts->execs);
     id_map_free(ghosts->ids);
@@ -51,7 +51,7 @@ static void destroy(struct ghosts *ghosts)
     pthread_cond_destroy(&ghosts->stuck);
     pthread_cond_destroy(&ghosts->ended);
     pthread_cond_destroy(&ghosts->yield.finished);
-    pthread_mutex_destroy(&ghosts->lock);
+    mutex_destroy(&ghosts->lock);
     free(ghosts->mountpoint);
     if (ghosts->stop >= 0)
         close(ghosts->stop);
@@ -62,7 +62,7 @@ static void destroy(struct ghosts *ghosts)
 static void unref(struct ghosts *ghosts)
 {
     bool last = !--ghosts->refs;
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     if (last)
         destroy(ghosts);
 }
@@ -76,9 +76,9 @@ void ghosts_end_thread(struct ghosts *ghosts)
 
 bool ghost_tell(struct ghost_thread *thread)
 {
-    pthread_mutex_lock(&thread->ghosts->lock);
+    mutex_lock(&thread->ghosts->lock);
     bool told = thread->job && ghost_queue_tell(thread->job);
-    pthread_mutex_unlock(&thread->ghosts->lock);
+    mutex_unlock(&thread->ghosts->lock);
     return told;
 }
 
@@ -89,12 +89,12 @@ static void perform(struct ghost_thread *thread, struct ghost_job *job)
     pthread_cond_t *next = ghosts_to_wake(ghosts);
     bool wanted = !job->is_void;
     thread->job = job;
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     if (next)
         pthread_cond_signal(next);
     wanted = wanted && ghosts_wanted(ghosts->mount, &job->change);
     int error = !wanted ? 0 : ghosts->refused ? -EPERM : ghost_perform(thread, &job->change);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     thread->job = NULL;
     pthread_cond_broadcast(&ghosts->yield.finished);
     wanted &= !job->is_void || !error;
@@ -159,9 +159,9 @@ bool ghosts_separate(struct ghosts *ghosts)
         note_refused(ghosts, "the system call unshare is refused");
         return false;
     }
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     bool stopping = ghosts->stopping;
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     if (stopping)
         return false;
     if (ghosts->place < 0) {
@@ -188,10 +188,10 @@ static void idle(struct ghosts *ghosts)
     ghosts->idle++;
     if (minds) {
         ghosts->minded = true;
-        pthread_cond_timedwait(&ghosts->rest, &ghosts->lock, &due);
+        mutex_wait(&ghosts->lock, &ghosts->rest, &due);
         ghosts->minded = false;
     } else {
-        pthread_cond_wait(&ghosts->work, &ghosts->lock);
+        mutex_wait(&ghosts->lock, &ghosts->work, NULL);
     }
     ghosts->idle--;
 }
@@ -203,7 +203,7 @@ static void *ghost_main(void *arg)
     thread->tid = gettid();
     thread->left = handover_add_ghost(ghosts->handover, thread->tid);
     bool able = ghosts_separate(ghosts);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     while (able && !ghosts->stopping) {
         if (ghost_queue_due_ns(ghosts->queue))
             ghost_queue_pass_time(ghosts->queue, clock_ns());
@@ -239,7 +239,7 @@ static bool start_thread(struct ghosts *ghosts)
         return false;
     struct ghost_thread *thread = &ghosts->threads[ghosts->count];
     thread->ghosts = ghosts;
-    pthread_mutex_init(&thread->lock, NULL);
+    mutex_init(&thread->lock, RANK_GHOST_THREAD);
     ghosts->count++;
     return start_detached(ghosts, ghost_main, thread);
 }
@@ -264,16 +264,16 @@ static uint64_t finished(const struct ghosts *ghosts)
 static void *keeper_main(void *arg)
 {
     struct ghosts *ghosts = arg;
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     while (!ghosts->stopping) {
         if (!overloaded(ghosts)) {
-            pthread_cond_wait(&ghosts->stuck, &ghosts->lock);
+            mutex_wait(&ghosts->lock, &ghosts->stuck, NULL);
             continue;
         }
         uint64_t before = finished(ghosts);
         struct timespec until = after_ms(GHOST_STUCK_MS);
         ghosts->watched = true;
-        while (!ghosts->stopping && pthread_cond_timedwait(&ghosts->stuck, &ghosts->lock, &until) == 0)
+        while (!ghosts->stopping && mutex_wait(&ghosts->lock, &ghosts->stuck, &until) == 0)
             ;
         ghosts->watched = false;
         if (!ghosts->stopping && overloaded(ghosts) && finished(ghosts) == before)
@@ -296,11 +296,11 @@ static void *watch_main(void *arg)
 {
     struct ghosts *ghosts = arg;
     ghost_place_wait(ghosts->device, ghosts->stop);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     stop(ghosts);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     close(ghosts->place);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     ghosts_end_thread(ghosts);
     return NULL;
 }
@@ -318,7 +318,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
     ghosts->handover = mount->handover;
     ghosts->root = mount->root;
     ghosts->refs = 1;
-    pthread_mutex_init(&ghosts->lock, NULL);
+    mutex_init(&ghosts->lock, RANK_GHOSTS);
     condition_init(&ghosts->work);
     condition_init(&ghosts->rest);
     condition_init(&ghosts->stuck);
@@ -356,10 +356,10 @@ static bool start_threads(struct ghosts *ghosts, bool catch_up)
 int ghosts_start(struct mount *mount, bool catch_up, struct ghosts **out)
 {
     struct ghosts *ghosts = ghosts_new(mount);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     ghosts->device = mount->device;
     bool started = ghosts->stop >= 0 && start_threads(ghosts, catch_up);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     if (!started) {
         ghosts_stop(ghosts);
         ghosts_free(ghosts);
@@ -372,17 +372,17 @@ int ghosts_start(struct mount *mount, bool catch_up, struct ghosts **out)
 void ghosts_stop(struct ghosts *ghosts)
 {
     struct timespec until = after_ms(GHOSTS_STOP_MS);
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     stop(ghosts);
     if (ghosts->stop >= 0 && eventfd_write(ghosts->stop, 1) < 0)
         perror("pactfs: the ghosts' watch");
-    while (ghosts->running && pthread_cond_timedwait(&ghosts->ended, &ghosts->lock, &until) == 0)
+    while (ghosts->running && mutex_wait(&ghosts->lock, &ghosts->ended, &until) == 0)
         ;
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }
 
 void ghosts_free(struct ghosts *ghosts)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     unref(ghosts);
 }

@@ -17,9 +17,9 @@ enum { NAME_BYTES = 24 };
 /* Tells the handlers which version the change's name leads to. That is the change's id. */
 static void show_version(struct ghost_thread *thread, const struct ghost_change *touch)
 {
-    pthread_mutex_lock(&thread->lock);
+    mutex_lock(&thread->lock);
     thread->change = touch;
-    pthread_mutex_unlock(&thread->lock);
+    mutex_unlock(&thread->lock);
 }
 
 static bool closes(const struct ghost_change *touch)
@@ -65,9 +65,9 @@ static void touch_and_forget(struct ghost_thread *thread, int at, const struct g
 static fuse_ino_t *earlier_versions(struct ghosts *ghosts, uint64_t id, size_t *count)
 {
     *count = 0;
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     fuse_ino_t *inos = ghosts->stopping ? NULL : versions_of(ghosts->mount->versions, id, false, count);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     return inos;
 }
 
@@ -75,10 +75,10 @@ static bool has_executable(struct ghosts *ghosts, const fuse_ino_t *inos, size_t
 {
     struct version version;
     bool found = false;
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     for (size_t i = 0; i < count && !found && !ghosts->stopping; i++)
         found = versions_get(ghosts->mount->versions, inos[i], &version) && version.stat.mode & 0111;
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
     return found;
 }
 

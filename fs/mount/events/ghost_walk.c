@@ -77,10 +77,10 @@ static void choose_name(const struct ghosts *ghosts, struct ghost_step *step)
 static void plan_step(struct ghosts *ghosts, struct ghost_step *step)
 {
     step->parent = 0;
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     if (!ghosts->stopping)
         choose_name(ghosts, step);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }
 
 bool ghost_step_is_current(struct ghosts *ghosts, const struct ghost_step *step)
@@ -92,17 +92,17 @@ bool ghost_step_is_current(struct ghosts *ghosts, const struct ghost_step *step)
 
 static void give_up_dentry(struct ghosts *ghosts, uint64_t id)
 {
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     if (!ghosts->stopping)
         inodes_drop_dentry(ghosts->mount->inodes, id);
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }
 
 static void set_step(struct ghost_thread *thread, const struct ghost_step *step)
 {
-    pthread_mutex_lock(&thread->lock);
+    mutex_lock(&thread->lock);
     thread->step = step;
-    pthread_mutex_unlock(&thread->lock);
+    mutex_unlock(&thread->lock);
 }
 
 /* Returns -ESTALE if the kernel has cached the name for another inode. */

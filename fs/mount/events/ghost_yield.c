@@ -49,19 +49,19 @@ void ghosts_yield(struct ghosts *ghosts, pid_t tid, uint64_t parent, const char 
     if (!ghosts)
         return;
     struct ghost_yield *yield = &ghosts->yield;
-    pthread_mutex_lock(&ghosts->lock);
+    mutex_lock(&ghosts->lock);
     const bool repeats = yield->failing && yield->failing == tid;
     if (repeats)
         yield->failing = 0;
     if ((repeats || ghost_queue_moves_here(ghosts->queue, parent, name)) && may_yield(yield, clock_ms())) {
         const struct timespec until = clock_at_ms(clock_ms() + WAIT_MS);
         yield->lookups++;
-        while (is_any_in_the_way(ghosts) && !pthread_cond_timedwait(&yield->finished, &ghosts->lock, &until))
+        while (is_any_in_the_way(ghosts) && !mutex_wait(&ghosts->lock, &yield->finished, &until))
             ;
         yield->lookups--;
         if (!repeats && is_any_in_the_way(ghosts))
             yield->failing = tid;
         yield->until_ms = clock_ms() + AFTER_MS;
     }
-    pthread_mutex_unlock(&ghosts->lock);
+    mutex_unlock(&ghosts->lock);
 }

@@ -1,10 +1,10 @@
 #include "fs/mount/files/closes.h"
 
 #include <assert.h>
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "fs/client/client.h"
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/mount.h"
 #include "fs/mount/files/writeback.h"
 #include "proto/base/memory.h"
@@ -19,7 +19,7 @@ enum closes_state {
 struct closes {
     struct alarm alarm; /* It comes first, so that a pointer to it can be cast to the structure. */
     struct mount *mount;
-    pthread_mutex_t lock; /* It is held while a report is submitted, so that no later change overtakes the report. */
+    struct mutex lock; /* It is held while a report is submitted, so that no later change overtakes the report. */
     enum closes_state state;
     uint64_t last_id, last_ms; /* the last close */
 };
@@ -83,7 +83,7 @@ static void send_held(struct closes *closes)
 static void ring_held(struct alarm *alarm, bool stopping)
 {
     struct closes *closes = (struct closes *)alarm;
-    pthread_mutex_lock(&closes->lock);
+    mutex_lock(&closes->lock);
     assert(closes->state != CLOSES_IDLE);
     alarm->due_ms = closes->last_ms + CLOSE_HELD_MS;
     const bool waits = closes->state == CLOSES_HELD && !stopping && alarm->due_ms > clock_ms();
@@ -91,7 +91,7 @@ static void ring_held(struct alarm *alarm, bool stopping)
         send_held(closes);
         closes->state = CLOSES_IDLE;
     }
-    pthread_mutex_unlock(&closes->lock);
+    mutex_unlock(&closes->lock);
     if (waits)
         writeback_set_alarm(closes->mount->writeback, alarm);
 }
@@ -101,19 +101,19 @@ struct closes *closes_new(struct mount *mount)
     struct closes *closes = mem_new(sizeof *closes);
     closes->alarm.ring = ring_held;
     closes->mount = mount;
-    pthread_mutex_init(&closes->lock, NULL);
+    mutex_init(&closes->lock, RANK_CLOSES);
     return closes;
 }
 
 void closes_free(struct closes *closes)
 {
-    pthread_mutex_destroy(&closes->lock);
+    mutex_destroy(&closes->lock);
     free(closes);
 }
 
 void closes_add(struct closes *closes, uint64_t id, bool may_hold)
 {
-    pthread_mutex_lock(&closes->lock);
+    mutex_lock(&closes->lock);
     const uint64_t now_ms = clock_ms();
     const bool holds = may_hold && id == closes->last_id && now_ms < closes->last_ms + CLOSE_HELD_MS;
     const bool sets_alarm = holds && closes->state == CLOSES_IDLE;
@@ -126,24 +126,24 @@ void closes_add(struct closes *closes, uint64_t id, bool may_hold)
         closes_send(closes, id);
     if (sets_alarm)
         closes->alarm.due_ms = now_ms + CLOSE_HELD_MS;
-    pthread_mutex_unlock(&closes->lock);
+    mutex_unlock(&closes->lock);
     if (sets_alarm) /* A stopped thread's alarm rings at once, and takes the lock. */
         writeback_set_alarm(closes->mount->writeback, &closes->alarm);
 }
 
 void closes_flush(struct closes *closes)
 {
-    pthread_mutex_lock(&closes->lock);
+    mutex_lock(&closes->lock);
     send_held(closes);
-    pthread_mutex_unlock(&closes->lock);
+    mutex_unlock(&closes->lock);
 }
 
 bool closes_take(struct closes *closes, uint64_t id)
 {
-    pthread_mutex_lock(&closes->lock);
+    mutex_lock(&closes->lock);
     const bool takes = closes->state == CLOSES_HELD && closes->last_id == id;
     if (takes)
         closes->state = CLOSES_TIMED;
-    pthread_mutex_unlock(&closes->lock);
+    mutex_unlock(&closes->lock);
     return takes;
 }

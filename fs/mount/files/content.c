@@ -3,6 +3,7 @@
 #include <semaphore.h>
 #include <stdlib.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/inode_path.h"
@@ -132,6 +133,7 @@ static void end_awaited_fetch(void *arg, const struct result *result)
 int content_await(struct mount *mount, fuse_ino_t ino)
 {
     struct awaited_fetch fetch;
+    rank_assert_none();
     if (!files_lacks_base(mount->files, ino))
         return ERR_OK;
     sem_init(&fetch.done, 0, 0);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
@@ -15,7 +16,7 @@
 #include "replica/state/base/time_math.h"
 
 struct files {
-    pthread_mutex_t lock;
+    struct mutex lock;
     pthread_cond_t released; /* A file is no longer closing. */
     struct written *written;
     struct file *table, *closing;
@@ -27,7 +28,7 @@ struct files {
 struct files *files_new(uint32_t commit_ms)
 {
     struct files *files = mem_new(sizeof *files);
-    pthread_mutex_init(&files->lock, NULL);
+    mutex_init(&files->lock, RANK_FILES);
     condition_init(&files->released);
     files->written = written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, inquire_reaped, NULL);
     files->wakes_ms = UINT64_MAX;
@@ -37,7 +38,7 @@ struct files *files_new(uint32_t commit_ms)
 void files_free(struct files *files)
 {
     pthread_cond_destroy(&files->released);
-    pthread_mutex_destroy(&files->lock);
+    mutex_destroy(&files->lock);
     written_free(files->written);
     free(files);
 }
@@ -46,7 +47,7 @@ void files_free(struct files *files)
 
 struct written *files_lock(struct mount *mount)
 {
-    pthread_mutex_lock(&mount->files->lock);
+    mutex_lock(&mount->files->lock);
     written_set_time(mount->files->written, clock_ms());
     return mount->files->written;
 }
@@ -54,15 +55,14 @@ struct written *files_lock(struct mount *mount)
 void files_unlock(struct mount *mount)
 {
     struct files *files = mount->files;
-#ifdef PACT_CHECKS
-    written_check(files->written);
-#endif
+    if (PACT_CHECKS)
+        written_check(files->written);
     atomic_store_explicit(&mount->staged_bytes, written_facts(files->written).bytes, memory_order_relaxed);
     if (written_due_ms(files->written) < files->wakes_ms) {
         files->wakes_ms = written_due_ms(files->written);
         writeback_schedule(mount->writeback, files->wakes_ms);
     }
-    pthread_mutex_unlock(&files->lock);
+    mutex_unlock(&files->lock);
 }
 
 struct written *files_machine(struct mount *mount)
@@ -287,18 +287,18 @@ bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **
 /* The data of the facts must not be used. A file that is not open has no facts that are true. */
 static struct file_facts glance(struct files *files, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&files->lock);
+    mutex_lock(&files->lock);
     const struct file *file = find_open(files, ino);
     const struct file_facts facts = file ? written_file_facts(file->written) : (struct file_facts){0};
-    pthread_mutex_unlock(&files->lock);
+    mutex_unlock(&files->lock);
     return facts;
 }
 
 bool files_is_open(struct files *files, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&files->lock);
+    mutex_lock(&files->lock);
     const bool is_open = find_open(files, ino);
-    pthread_mutex_unlock(&files->lock);
+    mutex_unlock(&files->lock);
     return is_open;
 }
 
@@ -324,12 +324,12 @@ bool files_in_flux(struct files *files, fuse_ino_t ino)
 
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last)
 {
-    pthread_mutex_lock(&files->lock);
+    mutex_lock(&files->lock);
     const struct file *file = find_open(files, ino);
     const bool unnamed = is_unnamed(file);
     if (unnamed)
         *last = data_ref(written_file_facts(file->written).data);
-    pthread_mutex_unlock(&files->lock);
+    mutex_unlock(&files->lock);
     return unnamed;
 }
 
@@ -386,13 +386,13 @@ static const struct file *find_closing(struct files *files, fuse_ino_t ino, uint
 
 void files_wait_closing(struct files *files, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&files->lock);
+    mutex_lock(&files->lock);
     const uint64_t until_ms = files->closing ? clock_ms() + UNBORN_WAIT_MS : 0;
     for (const struct file *file; until_ms && (file = find_closing(files, ino, until_ms));) {
         const struct timespec until = clock_at_ms(file->closing_ms);
-        pthread_cond_timedwait(&files->released, &files->lock, &until);
+        mutex_wait(&files->lock, &files->released, &until);
     }
-    pthread_mutex_unlock(&files->lock);
+    mutex_unlock(&files->lock);
 }
 
 void files_wait_dropping(struct files *files, fuse_ino_t ino)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/inode.h"
@@ -18,7 +19,7 @@ struct slot {
 };
 
 struct handles {
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct handover *handover;
     struct slot *table;
     size_t free_count;
@@ -28,7 +29,7 @@ struct handles {
 struct handles *handles_new(struct handover *handover)
 {
     struct handles *handles = mem_new(sizeof *handles);
-    pthread_mutex_init(&handles->lock, NULL);
+    mutex_init(&handles->lock, RANK_HANDLES);
     handles->handover = handover;
     /* Without a predecessor all slots are free, and reading them would only take memory. */
     bool left = handover_left(handover);
@@ -40,10 +41,10 @@ struct handles *handles_new(struct handover *handover)
 
 static void give_back(struct handles *handles, struct handover_handle *left)
 {
-    pthread_mutex_lock(&handles->lock);
+    mutex_lock(&handles->lock);
     atomic_store(&left->fh, 0);
     handles->free[handles->free_count++] = (uint32_t)(left - handles->handover->handles);
-    pthread_mutex_unlock(&handles->lock);
+    mutex_unlock(&handles->lock);
 }
 
 static void destroy(struct handle *handle)
@@ -63,7 +64,7 @@ static void destroy(struct handle *handle)
         inodes_count(mount->inodes, handle->id, -1);
     origin_free(mount, handle->origin);
     listing_free(handle->listing);
-    pthread_mutex_destroy(&handle->lock);
+    mutex_destroy(&handle->lock);
     give_back(mount->handles, handle->left);
     free(handle);
 }
@@ -77,7 +78,7 @@ void handles_free(struct handles *handles)
         destroy(slot->handle);
         free(slot);
     }
-    pthread_mutex_destroy(&handles->lock);
+    mutex_destroy(&handles->lock);
     free(handles);
 }
 
@@ -89,7 +90,7 @@ static struct handle *handle_add(struct mount *mount, struct handover_handle *le
     *handle = (struct handle){.fh = atomic_load(&left->fh), .left = left, .mount = mount, .refs = 1, .ino = left->ino};
     *slot = (struct slot){.fh = handle->fh, .handle = handle};
     HASH_ADD(hh, mount->handles->table, fh, sizeof slot->fh, slot);
-    pthread_mutex_init(&handle->lock, NULL);
+    mutex_init(&handle->lock, RANK_HANDLE);
     handle->number = handle->place.number = NO_NUMBER;
     handle->control = control_is(handle->ino) ? control_kind(handle->ino) : CONTROL_NONE;
     handle->id = control_is(handle->ino) ? control_id(handle->ino) : znode_of(mount, handle->ino);
@@ -101,7 +102,7 @@ struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory)
     struct handles *handles = mount->handles;
     struct handover *handover = handles->handover;
     struct handle *handle = NULL;
-    pthread_mutex_lock(&handles->lock);
+    mutex_lock(&handles->lock);
     if (handles->free_count) {
         uint32_t place = handles->free[--handles->free_count];
         struct handover_handle *left = &handover->handles[place];
@@ -114,7 +115,7 @@ struct handle *handle_new(struct mount *mount, fuse_ino_t ino, bool directory)
         atomic_store(&left->fh, (atomic_fetch_add(&handover->last_handle, 1) + 1) * LIMIT_HANDLES + place);
         handle = handle_add(mount, left);
     }
-    pthread_mutex_unlock(&handles->lock);
+    mutex_unlock(&handles->lock);
     return handle;
 }
 
@@ -167,12 +168,12 @@ struct handle *handle_lock(struct mount *mount, uint64_t fh)
 {
     struct handles *handles = mount->handles;
     struct slot *slot;
-    pthread_mutex_lock(&handles->lock);
+    mutex_lock(&handles->lock);
     HASH_FIND(hh, handles->table, &fh, sizeof fh, slot);
     struct handle *handle = slot ? slot->handle : NULL;
     if (handle)
         handle->refs++;
-    pthread_mutex_unlock(&handles->lock);
+    mutex_unlock(&handles->lock);
     if (handle)
         handle_relock(handle);
     return handle;
@@ -180,53 +181,53 @@ struct handle *handle_lock(struct mount *mount, uint64_t fh)
 
 struct handle *handle_ref(struct handle *handle)
 {
-    pthread_mutex_lock(&handle->mount->handles->lock);
+    mutex_lock(&handle->mount->handles->lock);
     handle->refs++;
-    pthread_mutex_unlock(&handle->mount->handles->lock);
+    mutex_unlock(&handle->mount->handles->lock);
     return handle;
 }
 
 bool handle_try_ref(struct handle *handle)
 {
-    pthread_mutex_lock(&handle->mount->handles->lock);
+    mutex_lock(&handle->mount->handles->lock);
     bool used = handle->refs;
     handle->refs += used;
-    pthread_mutex_unlock(&handle->mount->handles->lock);
+    mutex_unlock(&handle->mount->handles->lock);
     return used;
 }
 
 void handle_unref(struct handle *handle)
 {
-    pthread_mutex_t *lock = &handle->mount->handles->lock;
-    pthread_mutex_lock(lock);
+    struct mutex *lock = &handle->mount->handles->lock;
+    mutex_lock(lock);
     bool last = !--handle->refs;
-    pthread_mutex_unlock(lock);
+    mutex_unlock(lock);
     if (last)
         destroy(handle);
 }
 
 void handle_unlock(struct handle *handle)
 {
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     handle_unref(handle);
 }
 
 void handle_relock(struct handle *handle)
 {
-    pthread_mutex_lock(&handle->lock);
+    mutex_lock(&handle->lock);
 }
 
 void handle_drop(struct handle *handle)
 {
     struct handles *handles = handle->mount->handles;
     struct slot *slot;
-    pthread_mutex_lock(&handles->lock);
+    mutex_lock(&handles->lock);
     HASH_FIND(hh, handles->table, &handle->fh, sizeof handle->fh, slot);
     if (slot) {
         HASH_DEL(handles->table, slot);
         handle->refs--; /* This was the table's reference. The caller has its own. */
     }
-    pthread_mutex_unlock(&handles->lock);
+    mutex_unlock(&handles->lock);
     free(slot);
 }
 
@@ -296,9 +297,9 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
 {
     uint32_t bits = atomic_load(&left->bits);
     struct data *data = NULL;
-    pthread_mutex_lock(&mount->handles->lock);
+    mutex_lock(&mount->handles->lock);
     struct handle *handle = handle_add(mount, left);
-    pthread_mutex_unlock(&mount->handles->lock);
+    mutex_unlock(&mount->handles->lock);
     if (bits & HANDOVER_DIRECTORY)
         return;
     bool there = handle->control == CONTROL_NONE ? find_data(mount, handle, &data) : reopen(handle, &data);
@@ -328,11 +329,11 @@ void handles_forget(struct mount *mount, uint64_t opener)
     struct handles *handles = mount->handles;
     const struct slot *slot;
     uint64_t fh = 0;
-    pthread_mutex_lock(&handles->lock);
+    mutex_lock(&handles->lock);
     for (slot = handles->table; slot; slot = slot->hh.next)
         if (slot->handle->left->opener == opener)
             fh = slot->fh;
-    pthread_mutex_unlock(&handles->lock);
+    mutex_unlock(&handles->lock);
     struct handle *handle = fh ? handle_lock(mount, fh) : NULL;
     if (!handle)
         return;

@@ -6,8 +6,7 @@
 #ifndef PACT_HANDLE_H
 #define PACT_HANDLE_H
 
-#include <pthread.h>
-
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
@@ -25,7 +24,7 @@ struct handle {
     struct handover_handle *left; /* Its record in the handover, for the next worker. */
     struct mount *mount;
     unsigned refs; /* The table's lock protects this count. */
-    pthread_mutex_t lock;
+    struct mutex lock;
 
     fuse_ino_t ino;
     uint64_t id;           /* the znode */

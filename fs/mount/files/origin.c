@@ -1,28 +1,28 @@
 #include "fs/mount/files/origin.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
 struct origins {
-    pthread_mutex_t lock; /* It may be taken under any other. */
+    struct mutex lock; /* It may be taken under any other. */
     struct origin *list;
 };
 
 struct origins *origins_new(void)
 {
     struct origins *origins = mem_new(sizeof *origins);
-    pthread_mutex_init(&origins->lock, NULL);
+    mutex_init(&origins->lock, RANK_ORIGINS);
     return origins;
 }
 
 void origins_free(struct origins *origins)
 {
-    pthread_mutex_destroy(&origins->lock);
+    mutex_destroy(&origins->lock);
     free(origins);
 }
 
@@ -40,9 +40,9 @@ struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t
                               .session = atomic_load(&mount->own_session),
                               .last_sent = atomic_load(&mount->handover->client.last_number),
                               .times = {.opened_wall_ns = clock_wall_ns(), .opened_ns = clock_ns()}};
-    pthread_mutex_lock(&mount->origins->lock);
+    mutex_lock(&mount->origins->lock);
     DL_APPEND(mount->origins->list, origin);
-    pthread_mutex_unlock(&mount->origins->lock);
+    mutex_unlock(&mount->origins->lock);
     return origin;
 }
 
@@ -50,27 +50,27 @@ void origin_free(struct mount *mount, struct origin *origin)
 {
     if (!origin)
         return;
-    pthread_mutex_lock(&mount->origins->lock);
+    mutex_lock(&mount->origins->lock);
     DL_DELETE(mount->origins->list, origin);
-    pthread_mutex_unlock(&mount->origins->lock);
+    mutex_unlock(&mount->origins->lock);
     route_clear(&origin->route);
     free(origin);
 }
 
 bool origin_is_moot(struct mount *mount, const struct origin *origin)
 {
-    pthread_mutex_lock(&mount->origins->lock);
+    mutex_lock(&mount->origins->lock);
     const bool moot = origin->broken_here;
-    pthread_mutex_unlock(&mount->origins->lock);
+    mutex_unlock(&mount->origins->lock);
     return moot;
 }
 
 struct origin_times origin_times(struct mount *mount, const struct origin *origin, uint64_t sent_ns)
 {
     const struct state *state = client_lock(mount->client);
-    pthread_mutex_lock(&mount->origins->lock);
+    mutex_lock(&mount->origins->lock);
     struct origin_times times = origin->times;
-    pthread_mutex_unlock(&mount->origins->lock);
+    mutex_unlock(&mount->origins->lock);
     times.checked = (struct stamp){state_zxid(state), state_stamp_ns(state)};
     client_unlock(mount->client);
     times.sent_ns = sent_ns;
@@ -125,7 +125,7 @@ void origins_changed(struct mount *mount, const struct changes *changes, const s
     const bool own = changes && changes->session && changes->session == atomic_load(&mount->own_session);
     const struct state *state = client_lock(mount->client);
     const bool stamped = changes && changes->zxid == state_zxid(state);
-    pthread_mutex_lock(&mount->origins->lock);
+    mutex_lock(&mount->origins->lock);
     DL_FOREACH(mount->origins->list, origin)
     {
         if (change && !is_on_route(&origin->route, change->id))
@@ -138,6 +138,6 @@ void origins_changed(struct mount *mount, const struct changes *changes, const s
         origin->times.changed =
             broken && stamped ? (struct stamp){changes->zxid, state_stamp_ns(state)} : (struct stamp){0};
     }
-    pthread_mutex_unlock(&mount->origins->lock);
+    mutex_unlock(&mount->origins->lock);
     client_unlock(mount->client);
 }

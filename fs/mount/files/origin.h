@@ -3,7 +3,7 @@
  * The ordinary write, O_TRUNC or O_APPEND, opens its file without a round trip, so another host may have removed or
  * moved the file just before. The handle's first commit checks the path. If the check fails, the mount has to know what
  * came first. A change after the open leaves the descriptor with its file, as on a local disk. After a change before
- * the open, the descriptor moves to the file that the path names now (ops/origin_commit.h). */
+ * the open, the descriptor moves to the file that the path names now (ops/commit/origin_commit.h). */
 #ifndef PACT_ORIGIN_H
 #define PACT_ORIGIN_H
 

@@ -1,9 +1,9 @@
 #include "fs/mount/files/route.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
@@ -31,7 +31,7 @@ struct routes {
     /* The gate of cache.h guards these two. */
     struct move moves[MOVES]; /* Indexed by id % MOVES. */
     uint64_t replaced_ms;     /* when the tree was last replaced, which may have moved anything */
-    pthread_mutex_t lock;     /* Protects `links`. */
+    struct mutex lock;        /* Protects `links`. */
     struct links links[THREADS];
 };
 
@@ -100,13 +100,13 @@ bool route_can_check(struct mount *mount)
 struct routes *routes_new(void)
 {
     struct routes *routes = mem_new(sizeof *routes);
-    pthread_mutex_init(&routes->lock, NULL);
+    mutex_init(&routes->lock, RANK_ROUTES);
     return routes;
 }
 
 void routes_free(struct routes *routes)
 {
-    pthread_mutex_destroy(&routes->lock);
+    mutex_destroy(&routes->lock);
     free(routes);
 }
 
@@ -119,25 +119,25 @@ void routes_note_link(struct routes *routes, pid_t tid, uint64_t id)
 {
     struct links *links = &routes->links[(unsigned)tid % THREADS];
     const uint64_t now_ms = clock_ms();
-    pthread_mutex_lock(&routes->lock);
+    mutex_lock(&routes->lock);
     if (links->tid != tid || !is_recent(links->read_ms, now_ms))
         *links = (struct links){.tid = tid};
     links->ids[links->count++ % TRAIL_LINKS] = id;
     links->read_ms = now_ms;
-    pthread_mutex_unlock(&routes->lock);
+    mutex_unlock(&routes->lock);
 }
 
 void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail)
 {
     struct links *links = &routes->links[(unsigned)tid % THREADS];
     *trail = (struct trail){.began_ms = clock_ms()};
-    pthread_mutex_lock(&routes->lock);
+    mutex_lock(&routes->lock);
     if (links->tid == tid && is_recent(links->read_ms, trail->began_ms)) {
         trail->count = links->count < TRAIL_LINKS ? links->count : TRAIL_LINKS;
         memcpy(trail->ids, links->ids, sizeof links->ids);
         links->count = 0;
     }
-    pthread_mutex_unlock(&routes->lock);
+    mutex_unlock(&routes->lock);
 }
 
 /* --- moves --- */

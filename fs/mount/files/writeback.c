@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
@@ -13,7 +14,7 @@
 struct writeback {
     void (*commit)(struct mount *mount, bool stopping);
     struct mount *mount;
-    pthread_mutex_t lock;
+    struct mutex lock;
     pthread_cond_t changed;
     uint64_t due_ms;          /* When to call `commit`, or UINT64_MAX. */
     struct alarm *alarms;     /* Unordered. Each close that waits for a majority has one. */
@@ -28,7 +29,7 @@ struct writeback *writeback_new(void (*commit)(struct mount *mount, bool stoppin
     writeback->commit = commit;
     writeback->mount = mount;
     writeback->due_ms = UINT64_MAX;
-    pthread_mutex_init(&writeback->lock, NULL);
+    mutex_init(&writeback->lock, RANK_WRITEBACK);
     condition_init(&writeback->changed);
     return writeback;
 }
@@ -36,27 +37,27 @@ struct writeback *writeback_new(void (*commit)(struct mount *mount, bool stoppin
 void writeback_free(struct writeback *writeback)
 {
     pthread_cond_destroy(&writeback->changed);
-    pthread_mutex_destroy(&writeback->lock);
+    mutex_destroy(&writeback->lock);
     free(writeback);
 }
 
 void writeback_schedule(struct writeback *writeback, uint64_t due_ms)
 {
-    pthread_mutex_lock(&writeback->lock);
+    mutex_lock(&writeback->lock);
     writeback->due_ms = due_ms;
     if (due_ms < writeback->sleeps_until_ms)
         pthread_cond_signal(&writeback->changed);
-    pthread_mutex_unlock(&writeback->lock);
+    mutex_unlock(&writeback->lock);
 }
 
 void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm)
 {
-    pthread_mutex_lock(&writeback->lock);
+    mutex_lock(&writeback->lock);
     const bool stopping = writeback->stopping;
     if (!stopping)
         DL_APPEND(writeback->alarms, alarm);
     pthread_cond_signal(&writeback->changed);
-    pthread_mutex_unlock(&writeback->lock);
+    mutex_unlock(&writeback->lock);
     if (stopping)
         alarm->ring(alarm, true);
 }
@@ -78,9 +79,9 @@ static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
 {
     const bool stopping = writeback->stopping;
     DL_DELETE(writeback->alarms, alarm);
-    pthread_mutex_unlock(&writeback->lock);
+    mutex_unlock(&writeback->lock);
     alarm->ring(alarm, stopping);
-    pthread_mutex_lock(&writeback->lock);
+    mutex_lock(&writeback->lock);
 }
 
 /* Sleeps until a commit or `alarm` is due, or an earlier one is added. The caller holds the lock. */
@@ -90,9 +91,9 @@ static void wait_due(struct writeback *writeback, const struct alarm *alarm)
     writeback->sleeps_until_ms = until_ms;
     if (until_ms != UINT64_MAX) {
         struct timespec until = clock_at_ms(until_ms);
-        pthread_cond_timedwait(&writeback->changed, &writeback->lock, &until);
+        mutex_wait(&writeback->lock, &writeback->changed, &until);
     } else {
-        pthread_cond_wait(&writeback->changed, &writeback->lock);
+        mutex_wait(&writeback->lock, &writeback->changed, NULL);
     }
     writeback->sleeps_until_ms = 0;
 }
@@ -100,14 +101,14 @@ static void wait_due(struct writeback *writeback, const struct alarm *alarm)
 static void *run_writeback(void *arg)
 {
     struct writeback *writeback = arg;
-    pthread_mutex_lock(&writeback->lock);
+    mutex_lock(&writeback->lock);
     while (!writeback->stopping) {
         struct alarm *alarm = first_alarm(writeback);
         if (writeback->due_ms <= clock_ms()) {
             writeback->due_ms = UINT64_MAX;
-            pthread_mutex_unlock(&writeback->lock);
+            mutex_unlock(&writeback->lock);
             writeback->commit(writeback->mount, false);
-            pthread_mutex_lock(&writeback->lock);
+            mutex_lock(&writeback->lock);
         } else if (alarm && alarm->due_ms <= clock_ms()) {
             serve_alarm(writeback, alarm);
         } else {
@@ -116,7 +117,7 @@ static void *run_writeback(void *arg)
     }
     while (writeback->alarms)
         serve_alarm(writeback, writeback->alarms);
-    pthread_mutex_unlock(&writeback->lock);
+    mutex_unlock(&writeback->lock);
     writeback->commit(writeback->mount, true);
     return NULL;
 }
@@ -131,10 +132,10 @@ void writeback_stop(struct writeback *writeback)
 {
     if (!writeback || !writeback->started)
         return;
-    pthread_mutex_lock(&writeback->lock);
+    mutex_lock(&writeback->lock);
     writeback->stopping = true;
     pthread_cond_signal(&writeback->changed);
-    pthread_mutex_unlock(&writeback->lock);
+    mutex_unlock(&writeback->lock);
     pthread_join(writeback->thread, NULL);
     writeback->started = false;
 }

@@ -24,10 +24,7 @@ enum { RETRY_MS = 100 }; /* between attempts to submit an unlock */
 static void sleep_until(struct locks *locks, pthread_cond_t *cond, uint64_t until_ms)
 {
     struct timespec until = clock_at_ms(until_ms);
-    if (until_ms == UINT64_MAX)
-        pthread_cond_wait(cond, &locks->mutex);
-    else
-        pthread_cond_timedwait(cond, &locks->mutex, &until);
+    mutex_wait(&locks->mutex, cond, until_ms == UINT64_MAX ? NULL : &until);
 }
 
 static void *run_locks(void *arg)
@@ -36,22 +33,23 @@ static void *run_locks(void *arg)
     uint64_t tried_ms = 0;
     pthread_setname_np(pthread_self(), "pact-locks");
     for (;;) {
-        uint64_t due_ms = waits_run(locks, clock_ms());
-        pthread_mutex_lock(&locks->mutex);
+        waits_run(locks, clock_ms());
+        mutex_lock(&locks->mutex);
+        uint64_t due_ms = waits_due_ms(locks);
         bool again = releases_wait(locks);
         if (again && tried_ms + RETRY_MS < due_ms)
             due_ms = tried_ms + RETRY_MS;
         if (!locks->stopping && clock_ms() < due_ms)
             sleep_until(locks, &locks->moved, due_ms);
         bool stopping = locks->stopping;
-        pthread_mutex_unlock(&locks->mutex);
+        locks_leave(locks);
         if (stopping)
             return NULL;
         if (again && clock_ms() >= tried_ms + RETRY_MS) {
             tried_ms = clock_ms();
-            pthread_mutex_lock(&locks->order);
+            mutex_lock(&locks->order);
             releases_run(locks, 0);
-            pthread_mutex_unlock(&locks->order);
+            mutex_unlock(&locks->order);
         }
     }
 }
@@ -60,8 +58,8 @@ struct locks *locks_new(struct mount *mount)
 {
     struct locks *locks = mem_new(sizeof *locks);
     locks->mount = mount;
-    pthread_mutex_init(&locks->order, NULL);
-    pthread_mutex_init(&locks->mutex, NULL);
+    mutex_init(&locks->order, RANK_LOCK_ORDER);
+    mutex_init(&locks->mutex, RANK_LOCK_TABLE);
     condition_init(&locks->moved);
     condition_init(&locks->released);
     if (!pthread_create(&locks->thread, NULL, run_locks, locks))
@@ -72,10 +70,10 @@ struct locks *locks_new(struct mount *mount)
 
 void locks_stop(struct locks *locks)
 {
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     locks->stopping = true;
     pthread_cond_signal(&locks->moved);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     pthread_join(locks->thread, NULL);
 }
 
@@ -101,10 +99,10 @@ static void lose_held_locks(struct locks *locks)
 void locks_expired(struct locks *locks)
 {
     waits_end(locks);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     lose_held_locks(locks);
     releases_forget(locks);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     fence_unseen(locks->mount);
 }
 
@@ -116,8 +114,8 @@ void locks_free(struct locks *locks)
     unnamed_free(locks);
     pthread_cond_destroy(&locks->moved);
     pthread_cond_destroy(&locks->released);
-    pthread_mutex_destroy(&locks->mutex);
-    pthread_mutex_destroy(&locks->order);
+    mutex_destroy(&locks->mutex);
+    mutex_destroy(&locks->order);
     free(locks);
 }
 
@@ -131,10 +129,10 @@ void locks_flush(const struct handle *handle, uint64_t owner, fuse_req_t req, in
     if (unnamed_is(handle->id))
         unnamed_unlock(locks, &op);
     bool withdrawn = waits_withdraw(locks, handle, owner);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     bool held = held_locks_owned(locks, handle->id, LOCK_POSIX, owner);
     held_locks_flushed(locks, handle);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (held || withdrawn) /* the unlock follows the withdrawals, so its reply covers them */
         lock_give_up(locks, &op, NULL, req, code);
     else
@@ -148,16 +146,16 @@ void locks_release(struct locks *locks, const struct handle *handle)
     struct op_unlock op = {.id = handle->id, .scope = UNLOCK_HANDLE, .handle = handle->fh};
     if (unnamed_is(handle->id))
         unnamed_unlock(locks, &op);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     bool waited = waits_close(locks, handle), any = held_locks_of(locks, handle) || waited;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (!any)
         return;
     lock_give_up(locks, &op, NULL, NULL, ERR_OK);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     held_locks_end(locks, handle);
     pthread_cond_broadcast(&locks->released);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 /* --- requests of the kernel --- */
@@ -170,17 +168,17 @@ void locks_unlock(struct locks *locks, const struct op_unlock *op, fuse_req_t re
 /* Later closes do not extend the wait, because a holder's children close inherited descriptors again and again. */
 void locks_wait_for_release(struct locks *locks, const struct handle *handle)
 {
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     uint64_t until_ms = held_locks_closing_ms(locks, handle), now_ms;
     while ((now_ms = clock_ms()) < until_ms && held_locks_closing_ms(locks, handle) > now_ms)
         sleep_until(locks, &locks->released, until_ms);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 bool locks_hold(struct locks *locks, const struct op_unlock *op)
 {
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     bool any = held_locks_owned(locks, op->id, op->space, op->owner);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     return any;
 }

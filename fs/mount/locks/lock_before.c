@@ -98,13 +98,13 @@ void before_put_back(struct wait *wait)
 {
     struct locks *locks = wait->locks;
     struct op_unlock gap = lock_unlock_of(&wait->op);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     releases_cut(locks, wait);
     size_t count = wait->before_count;
     struct lock_info *parts = wait->before;
     wait->before = NULL;
     wait->before_count = 0;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (count)
         qsort(parts, count, sizeof *parts, by_start);
     for (size_t i = 0; i < count; i++)

@@ -12,6 +12,13 @@
  *  6. The unlock that cleans up after one request is submitted before its owner's next request, or not at all, because
  *     it would undo that request. So requests, withdrawals and retries are all made under `order`.
  *
+ * locks_check asserts these whenever the mutex is released:
+ *  7. A lock_node has a held_lock or a wait. Its waits are `listed`, have a reference, and ask for its znode.
+ *  8. A held_lock is granted or has waits, and counts its waits. Only a granted one has holders.
+ *  9. A wait has a held_lock of the same owner, until its handle is closed.
+ * 10. A kept wait is wanted, and has no caller. A wait with a caller has no result yet.
+ * 11. Only an unlock in flight has a caller. Only a WAITER unlock has a wait, and nobody wants that wait.
+ *
  * The states of a wait:
  *
  *  state      entered by                  has req  left by
@@ -26,6 +33,7 @@
 #include <pthread.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/locks/lock.h"
 #include "proto/os/clock.h"
 
@@ -107,8 +115,8 @@ struct release {
 
 struct locks {
     struct mount *mount;
-    pthread_mutex_t order; /* Orders the submissions. It is taken before `mutex`. */
-    pthread_mutex_t mutex;
+    struct mutex order; /* Orders the submissions. It is taken before `mutex`. */
+    struct mutex mutex;
     pthread_cond_t moved;    /* Signalled when a wait is kept or an unlock needs a retry. */
     pthread_cond_t released; /* Signalled when a handle with held_locks is released. */
     struct lock_node *nodes;
@@ -117,6 +125,12 @@ struct locks {
     pthread_t thread;
     bool stopping;
 };
+
+/* --- lock_check.c --- */
+
+void locks_check(const struct locks *locks);
+/* Releases the mutex. With PACT_CHECKS, it calls locks_check first. */
+void locks_leave(struct locks *locks);
 
 /* --- lock_held.c: under the mutex --- */
 
@@ -195,8 +209,10 @@ void wait_is_gone(struct wait *wait);
 bool waits_undone(struct locks *locks, const struct op_unlock *op);
 /* Gives up what is left of the owner's earlier requests, before `by` is submitted. The caller holds `order`. */
 void waits_supersede(const struct wait *by);
-/* Withdraws the kept waits whose time is up. Returns when the next is due, or UINT64_MAX if none is kept. */
-uint64_t waits_run(struct locks *locks, uint64_t now_ms);
+/* Withdraws the kept waits whose time is up. */
+void waits_run(struct locks *locks, uint64_t now_ms);
+/* Returns when the next kept wait is due, or UINT64_MAX if none is kept. The caller holds the mutex. */
+uint64_t waits_due_ms(struct locks *locks);
 /* Withdraws the kept waits of a process that closes a descriptor: its POSIX waits, and a flock of this handle. Returns
  * whether there were any. */
 bool waits_withdraw(struct locks *locks, const struct handle *handle, uint64_t owner);

@@ -46,7 +46,7 @@ static void released(void *arg, const struct result *result)
 {
     struct release *release = arg;
     struct locks *locks = release->locks;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     struct release copy = *release;
     bool again = failed(result->code) && !locks->stopping;
     release->req = NULL;
@@ -61,7 +61,7 @@ static void released(void *arg, const struct result *result)
         pthread_cond_signal(&locks->moved);
     else if (copy.wait) /* if it was granted instead, that has been seen */
         wait_is_gone(copy.wait);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (!again)
         free(release);
     if (copy.req)
@@ -95,11 +95,11 @@ static void submit_release(const struct release *what)
     *release = *what;
     release->session = atomic_load(&locks->mount->own_session);
     release->in_flight = true;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     if (release->wait)
         release->wait->refs++;
     DL_APPEND(locks->releases, release);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     release_submit(release);
 }
 
@@ -118,7 +118,7 @@ void releases_run(struct locks *locks, uint64_t id)
 {
     struct release *release;
     do {
-        pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->mutex);
         DL_FOREACH(locks->releases, release)
         {
             if (!release->in_flight && (!id || release->op.id == id) && !waits_undone(locks, &release->op))
@@ -126,7 +126,7 @@ void releases_run(struct locks *locks, uint64_t id)
         }
         if (release)
             release->in_flight = true;
-        pthread_mutex_unlock(&locks->mutex);
+        locks_leave(locks);
         if (release)
             release_submit(release);
     } while (release && mount_writable(locks->mount) == ERR_OK);

@@ -61,12 +61,12 @@ static void restore_lock(struct locks *locks, const struct lock_info *info)
         return;
     }
     struct lock_holders holders = find_holders(locks, handle, info);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     if (info->waiting)
         wait_restore(locks, handle, &op, &holders, info->lock, clock_ms() + RESTORED_KEEP_MS);
     else
         held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     handle_unlock(handle);
 }
 

@@ -105,9 +105,9 @@ static void grant_waiters(struct locks *locks)
 {
     fuse_req_t req;
     do {
-        pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->mutex);
         req = grant_next(locks);
-        pthread_mutex_unlock(&locks->mutex);
+        locks_leave(locks);
         if (req)
             answer_lock(req, ERR_OK);
     } while (req);
@@ -118,12 +118,12 @@ static void end_wait(fuse_req_t req, void *arg)
 {
     struct locks *locks = arg;
     struct own_lock *waiter;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     DL_SEARCH_SCALAR(locks->unnamed, waiter, req, req);
     bool waits = waiter;
     if (waits)
         drop_lock(locks, waiter);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (waits)
         fuse_reply_err(req, EINTR);
 }
@@ -149,7 +149,7 @@ void unnamed_lock(const struct handle *handle, fuse_req_t req, const struct op_l
     struct locks *locks = handle->mount->locks;
     const struct lock_info asked = info_of(op);
     fuse_req_interrupt_func(req, end_wait, locks);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     if (op->space == LOCK_FLOCK) /* As flock(2) says, the old lock is released first. */
         cut_range(locks, &asked);
     int code = find_conflict(locks, &asked) ? ERR_LOCKED : ERR_OK;
@@ -159,7 +159,7 @@ void unnamed_lock(const struct handle *handle, fuse_req_t req, const struct op_l
         code = fuse_req_interrupted(req) ? ERR_INTERRUPTED : ERR_LOCK_WAITS;
     if (code == ERR_LOCK_WAITS)
         add_lock(locks, &asked, req);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (code != ERR_LOCK_WAITS)
         answer_lock(req, code);
     grant_waiters(locks);
@@ -170,7 +170,7 @@ void unnamed_unlock(struct locks *locks, const struct op_unlock *op)
     const struct lock_info range = {
         .id = op->id, .space = op->space, .owner = op->owner, .start = op->start, .end = op->end};
     struct own_lock *lock, *next;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     if (op->scope == UNLOCK_RANGE)
         cut_range(locks, &range);
     else
@@ -179,18 +179,18 @@ void unnamed_unlock(struct locks *locks, const struct op_unlock *op)
             if (lock->info.handle == op->handle && !lock->info.waiting)
                 drop_lock(locks, lock);
         }
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     grant_waiters(locks);
 }
 
 bool unnamed_conflict(struct locks *locks, const struct op_lock *op, struct lock_info *found)
 {
     const struct lock_info asked = info_of(op);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     const struct own_lock *held = find_conflict(locks, &asked);
     if (held)
         *found = held->info;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     return held;
 }
 
@@ -203,16 +203,16 @@ static void pass_on_held(struct locks *locks, struct handle *handle, const struc
     struct op_lock op = lock_op_of(info);
     if (lock_holders_note(locks, handle, &op, &holders) != ERR_OK)
         holders = (struct lock_holders){0};
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     lock_put_back(locks, info);
 }
 
 static struct own_lock *take_lock_of(struct locks *locks, fuse_ino_t ino, bool waiting)
 {
     struct own_lock *lock;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     DL_FOREACH(locks->unnamed, lock)
     {
         if (lock->info.id == ino && lock->info.waiting == waiting)
@@ -220,7 +220,7 @@ static struct own_lock *take_lock_of(struct locks *locks, fuse_ino_t ino, bool w
     }
     if (lock)
         DL_DELETE(locks->unnamed, lock);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     return lock;
 }
 
@@ -233,7 +233,7 @@ static void pass_on_locks(struct locks *locks, fuse_ino_t ino, uint64_t id, bool
         struct op_lock op = lock_op_of(&lock->info);
         op.id = lock->info.id = id;
         if (handle)
-            pthread_mutex_unlock(&handle->lock);
+            mutex_unlock(&handle->lock);
         if (handle && waiting)
             lock_ask(handle, lock->req, &op, atomic_load(&locks->mount->own_session));
         else if (handle)
@@ -248,10 +248,10 @@ static void pass_on_locks(struct locks *locks, fuse_ino_t ino, uint64_t id, bool
 /* This holds `order`, so new requests for the znode are submitted after the locks that the file already has. */
 bool unnamed_name(struct locks *locks, fuse_ino_t ino, uint64_t id, struct data **last)
 {
-    pthread_mutex_lock(&locks->order);
+    mutex_lock(&locks->order);
     bool open = handles_name(locks->mount, ino, id, last);
     pass_on_locks(locks, ino, id, false);
-    pthread_mutex_unlock(&locks->order);
+    mutex_unlock(&locks->order);
     pass_on_locks(locks, ino, id, true);
     return open;
 }

@@ -155,12 +155,12 @@ static void wait_settle(struct wait *wait, uint64_t lock, int code)
 {
     struct locks *locks = wait->locks;
     if (may_owe(code))
-        pthread_mutex_lock(&locks->order);
-    pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->order);
+    mutex_lock(&locks->mutex);
     enum debt debt = find_debt(wait, code);
     struct op_unlock old = lock_unlock_of(&wait->op);
     fuse_req_t req = wait_note(wait, lock, code);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (debt == OWES_PLACE) {
         wait_give_up_place(wait);
     } else if (debt == OWES_LOCK) {
@@ -171,7 +171,7 @@ static void wait_settle(struct wait *wait, uint64_t lock, int code)
         req = NULL;
     }
     if (may_owe(code))
-        pthread_mutex_unlock(&locks->order);
+        mutex_unlock(&locks->order);
     answer(req, code);
 }
 
@@ -189,13 +189,13 @@ static int look_up_lock(struct locks *locks, uint64_t id, uint64_t lock)
 static void wait_time_out(struct wait *wait)
 {
     struct locks *locks = wait->locks;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     fuse_req_t req = wait->req;
     wait->req = NULL;
     wait->progress = WAIT_TIMED_OUT;
     wait_lose_interest(wait, CALLER_LEFT);
     wait->code = ERR_OUTCOME_UNKNOWN;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     answer(req, ERR_OUTCOME_UNKNOWN);
 }
 
@@ -213,9 +213,9 @@ static void finish_lock(void *arg, const struct result *result)
     else if (code == ERR_OK && !result->id)
         code = ERR_INTERRUPTED; /* nothing was done */
     wait_settle(wait, result->zxid, code);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     wait_unref(wait);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 /* --- asking --- */
@@ -225,7 +225,7 @@ static void on_interrupt(fuse_req_t req, void *arg)
 {
     struct wait *wait = arg;
     struct locks *locks = wait->locks;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     bool mine = wait->req == req;
     if (mine) {
         wait->req = NULL;
@@ -233,7 +233,7 @@ static void on_interrupt(fuse_req_t req, void *arg)
     } else {
         wait->interrupted = true;
     }
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (mine)
         fuse_reply_err(req, EINTR);
 }
@@ -251,7 +251,7 @@ static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, 
 {
     struct locks *locks = handle->mount->locks;
     struct wait *wait;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     DL_FOREACH(waits_on(locks, op->id), wait)
     {
         if (wait->until_ms && is_same_request(&wait->op, op))
@@ -267,7 +267,7 @@ static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, 
     wait->until_ms = 0;
     wait->interrupted = false;
     wait->refs++;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     return wait;
 }
 
@@ -276,7 +276,7 @@ static bool wait_answer_by(struct wait *wait, fuse_req_t req, bool is_new)
 {
     struct locks *locks = wait->locks;
     fuse_req_interrupt_func(req, on_interrupt, wait);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     int code = wait->code;
     bool interrupted = wait->interrupted;
     if (interrupted && !is_new && wait->listed)
@@ -285,7 +285,7 @@ static bool wait_answer_by(struct wait *wait, fuse_req_t req, bool is_new)
         wait_unlist(wait);
     else
         wait->req = req;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (interrupted || code != ERR_LOCK_WAITS)
         answer(req, interrupted ? ERR_INTERRUPTED : code);
     return !interrupted && code == ERR_LOCK_WAITS;
@@ -299,14 +299,14 @@ static void wait_submit(struct wait *wait, const struct op_lock *op, uint64_t se
     struct client_terms terms = {.session = session, .late = true};
     waits_supersede(wait);
     releases_run(locks, op->id); /* an older unlock goes first */
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     wait->refs++;
     wait->progress = WAIT_SUBMITTED;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     uint64_t ticket = client_submit_on(locks->mount->client, &request, &terms, finish_lock, wait);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     wait->ticket = ticket;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, uint64_t session)
@@ -319,31 +319,31 @@ void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, u
         reply_code(req, code);
         return;
     }
-    pthread_mutex_lock(&locks->order);
+    mutex_lock(&locks->order);
     struct wait *wait = wait_begin(handle, op, &holders, &is_new);
     if (wait_answer_by(wait, req, is_new) && is_new)
         wait_submit(wait, op, session);
-    pthread_mutex_unlock(&locks->order);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_unlock(&locks->order);
+    mutex_lock(&locks->mutex);
     wait_unref(wait);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 /* --- what the client tells --- */
 
 static void settle_named(struct locks *locks, uint64_t id, uint64_t lock, int code)
 {
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     struct wait *wait = find_named(locks, id, lock);
     if (wait)
         wait->refs++;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (!wait)
         return;
     wait_settle(wait, lock, code);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     wait_unref(wait);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 void locks_changed(struct locks *locks, const struct changes *changes)
@@ -360,7 +360,7 @@ static struct op_unlock *list_queued(struct locks *locks, size_t *count)
     struct wait *wait;
     struct op_unlock *list = NULL;
     *count = 0;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     HASH_ITER(hh, locks->nodes, node, following)
     {
         DL_FOREACH(node->waits, wait)
@@ -371,7 +371,7 @@ static struct op_unlock *list_queued(struct locks *locks, size_t *count)
             list[(*count)++] = (struct op_unlock){.id = node->id, .lock = wait->lock};
         }
     }
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     return list;
 }
 
@@ -391,7 +391,7 @@ void locks_resynced(struct locks *locks)
 static struct wait *take_any(struct locks *locks)
 {
     struct wait *wait = NULL;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     struct lock_node *node, *following;
     HASH_ITER(hh, locks->nodes, node, following)
     {
@@ -400,7 +400,7 @@ static struct wait *take_any(struct locks *locks)
     }
     if (wait)
         wait->refs++;
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     return wait;
 }
 
@@ -409,9 +409,9 @@ void waits_end(struct locks *locks)
     struct wait *wait;
     while ((wait = take_any(locks))) {
         wait_settle(wait, 0, ERR_SESSION_EXPIRED);
-        pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->mutex);
         wait_unlist(wait);
         wait_unref(wait);
-        pthread_mutex_unlock(&locks->mutex);
+        locks_leave(locks);
     }
 }

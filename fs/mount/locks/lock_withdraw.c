@@ -91,20 +91,20 @@ void waits_supersede(const struct wait *by)
 {
     struct locks *locks = by->locks;
     struct wait *wait;
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     while ((wait = find_older(by))) {
         bool granted = wait->code == ERR_OK, waits = wait->lock && !granted && wait->interest == WAIT_WANTED;
         wait_lose_interest(wait, OWNER_ASKED_ANEW);
         if (granted)
             wait_unlist(wait);
-        pthread_mutex_unlock(&locks->mutex);
+        locks_leave(locks);
         if (waits)
             wait_give_up_place(wait);
         wait_give_up_granted(wait); /* it may have been granted by now */
-        pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->mutex);
         wait_unref(wait);
     }
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 /* --- what is kept --- */
@@ -121,16 +121,16 @@ static void withdraw(struct wait *wait)
     bool gives_up = granted && wait_unwanted(wait);
     if (granted)
         wait_unlist(wait);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
     if (gives_up)
         wait_give_up_granted(wait);
     else if (lock && !granted)
         wait_give_up_place(wait);
     else if (ticket && !lock)
         client_withdraw(locks->mount->client, ticket); /* else its result will show what is to be given up */
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->mutex);
     wait_unref(wait);
-    pthread_mutex_unlock(&locks->mutex);
+    locks_leave(locks);
 }
 
 /* Returns the first kept wait that is due by `until_ms`. If there is none, it returns NULL and *next_ms is when the
@@ -153,19 +153,25 @@ static struct wait *find_kept(struct locks *locks, uint64_t until_ms, uint64_t *
     return NULL;
 }
 
-uint64_t waits_run(struct locks *locks, uint64_t now_ms)
+uint64_t waits_due_ms(struct locks *locks)
+{
+    uint64_t next_ms;
+    find_kept(locks, 0, &next_ms);
+    return next_ms;
+}
+
+void waits_run(struct locks *locks, uint64_t now_ms)
 {
     struct wait *wait;
     uint64_t next_ms;
-    pthread_mutex_lock(&locks->order);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->order);
+    mutex_lock(&locks->mutex);
     while ((wait = find_kept(locks, now_ms, &next_ms))) {
         withdraw(wait);
-        pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->mutex);
     }
-    pthread_mutex_unlock(&locks->mutex);
-    pthread_mutex_unlock(&locks->order);
-    return next_ms;
+    locks_leave(locks);
+    mutex_unlock(&locks->order);
 }
 
 /* Returns a kept wait of the process that closes a descriptor of this handle, or NULL. */
@@ -185,15 +191,15 @@ bool waits_withdraw(struct locks *locks, const struct handle *handle, uint64_t o
 {
     struct wait *wait;
     bool any = false;
-    pthread_mutex_lock(&locks->order);
-    pthread_mutex_lock(&locks->mutex);
+    mutex_lock(&locks->order);
+    mutex_lock(&locks->mutex);
     while ((wait = find_closing(locks, handle, owner))) {
         any = true;
         withdraw(wait);
-        pthread_mutex_lock(&locks->mutex);
+        mutex_lock(&locks->mutex);
     }
-    pthread_mutex_unlock(&locks->mutex);
-    pthread_mutex_unlock(&locks->order);
+    locks_leave(locks);
+    mutex_unlock(&locks->order);
     return any;
 }
 

@@ -81,7 +81,7 @@ static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_l
     int code = session ? refusal(req, handle) : client_writable(mount->client);
     if (!session && code == ERR_OK)
         code = ERR_SESSION_EXPIRED;
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     if (code != ERR_OK) {
         reply_code(req, code);
     } else {
@@ -126,7 +126,7 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
         call->waiter.code = written_report(written, handle->descriptor);
     written_confirm(written, handle->descriptor, &call->waiter);
     if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
-        pthread_mutex_unlock(&handle->lock);
+        mutex_unlock(&handle->lock);
         commits_await(call);
         return;
     }
@@ -156,7 +156,7 @@ static void unlock(struct handle *handle, fuse_req_t req, const struct op_unlock
     call->handle = handle;
     call->unlock = *op;
     call->waiter.final = true;
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     announce_release(files_lock(call->mount), call);
     commits_await(call);
 }

@@ -1,9 +1,9 @@
 #include "fs/mount/ops/orphans.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/files/handle.h"
@@ -21,7 +21,7 @@ struct watched {
 };
 
 struct orphans {
-    pthread_mutex_t lock; /* Protects `files`. No other lock is taken under it. */
+    struct mutex lock; /* Protects `files`. No other lock is taken under it. */
     struct watched *files;
     uint64_t swept_ms;
 };
@@ -29,41 +29,41 @@ struct orphans {
 static void add_watched(struct orphans *orphans, uint64_t id, bool was_closed)
 {
     struct watched *file;
-    pthread_mutex_lock(&orphans->lock);
+    mutex_lock(&orphans->lock);
     HASH_FIND(hh, orphans->files, &id, sizeof id, file);
     if (!file) {
         file = mem_new(sizeof *file);
         *file = (struct watched){.id = id, .was_closed = was_closed};
         HASH_ADD(hh, orphans->files, id, sizeof file->id, file);
     }
-    pthread_mutex_unlock(&orphans->lock);
+    mutex_unlock(&orphans->lock);
 }
 
 static void forget_watched(struct orphans *orphans, uint64_t id)
 {
     struct watched *file;
-    pthread_mutex_lock(&orphans->lock);
+    mutex_lock(&orphans->lock);
     HASH_FIND(hh, orphans->files, &id, sizeof id, file);
     if (file)
         HASH_DELETE(hh, orphans->files, file);
-    pthread_mutex_unlock(&orphans->lock);
+    mutex_unlock(&orphans->lock);
     free(file);
 }
 
 /* Empties the table. The files stay chained by hh.next, and the caller frees each. */
 static struct watched *take_files(struct orphans *orphans)
 {
-    pthread_mutex_lock(&orphans->lock);
+    mutex_lock(&orphans->lock);
     struct watched *files = orphans->files;
     HASH_CLEAR(hh, orphans->files);
-    pthread_mutex_unlock(&orphans->lock);
+    mutex_unlock(&orphans->lock);
     return files;
 }
 
 struct orphans *orphans_new(void)
 {
     struct orphans *orphans = mem_new(sizeof *orphans);
-    pthread_mutex_init(&orphans->lock, NULL);
+    mutex_init(&orphans->lock, RANK_ORPHANS);
     return orphans;
 }
 
@@ -73,7 +73,7 @@ void orphans_free(struct orphans *orphans)
         next = file->hh.next;
         free(file);
     }
-    pthread_mutex_destroy(&orphans->lock);
+    mutex_destroy(&orphans->lock);
     free(orphans);
 }
 

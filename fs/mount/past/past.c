@@ -51,9 +51,9 @@ static const char *reason_of(int code)
 
 static void say_why(struct pasts *pasts, const char *name, int code)
 {
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     const bool says = may_say(pasts);
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (!says)
         return;
     log_line(".pact/at/%s: %s", name, reason_of(code));
@@ -69,11 +69,11 @@ static void free_way(struct bytes *way)
 
 static void note_answer(struct pasts *pasts, int code)
 {
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     pasts->fetched = true;
     pasts->code = code;
     pthread_cond_broadcast(&pasts->moved);
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
 }
 
 /* This function and the next run in the client thread, while the thread of the pasts waits for note_answer. */
@@ -110,27 +110,28 @@ static int ask_replica(struct pasts *pasts, const struct query *query, client_an
     char text[256];
     int code = ERR_OK;
     pasts->fetched = false;
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
+    rank_assert_none();
     if (!pasts->client)
         code = client_open(&pasts->options, &pasts->client, text, sizeof text);
     if (code == ERR_OK)
         client_query(pasts->client, query, take, pasts);
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     while (code == ERR_OK && !pasts->fetched && !pasts->stopping)
-        pthread_cond_wait(&pasts->moved, &pasts->mutex);
+        mutex_wait(&pasts->mutex, &pasts->moved, NULL);
     if (code == ERR_OK && !pasts->fetched) {
-        pthread_mutex_unlock(&pasts->mutex);
+        mutex_unlock(&pasts->mutex);
         close_client(pasts); /* closing answers every pending query */
-        pthread_mutex_lock(&pasts->mutex);
+        mutex_lock(&pasts->mutex);
     }
     return code != ERR_OK ? code : pasts->code;
 }
 
 int pasts_ask(struct pasts *pasts, const struct query *query, struct query_item *item)
 {
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     const int code = pasts->stopping ? ERR_UNREACHABLE : ask_replica(pasts, query, take_present);
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     *item = pasts->item;
     return code;
 }
@@ -223,7 +224,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
     memcpy(name, past->left->name, sizeof name);
     if (code != ERR_OK && (error_errno(code) == ENOENT || !past->left->sum))
         atomic_store(&past->left->number, 0);
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (code != ERR_OK && !pasts->stopping)
         say_why(pasts, name, code);
     while (waiting) {
@@ -232,7 +233,7 @@ static void serve_waiting(struct pasts *pasts, struct past *past)
         waiting = next;
     }
     past_tree_unref(tree);
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
 }
 
 /* Returns the next past with waiting calls, in round-robin order, since calls that need a check keep arriving. */
@@ -251,22 +252,22 @@ static void *run_pasts(void *arg)
 {
     struct pasts *pasts = arg;
     enum { LOOK_MS = 1000 };
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     for (struct past *past; !pasts->ended;) {
         if ((past = next_wanted(pasts))) {
             serve_waiting(pasts, past);
         } else if (pasts_drop_unused(pasts) && !pasts->stopping) {
             struct timespec until = clock_at_ms(clock_ms() + LOOK_MS);
-            pthread_cond_timedwait(&pasts->moved, &pasts->mutex, &until);
+            mutex_wait(&pasts->mutex, &pasts->moved, &until);
         } else if (pasts->client) {
-            pthread_mutex_unlock(&pasts->mutex);
+            mutex_unlock(&pasts->mutex);
             close_client(pasts);
-            pthread_mutex_lock(&pasts->mutex);
+            mutex_lock(&pasts->mutex);
         } else {
             pasts->ended = true;
         }
     }
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     return NULL;
 }
 
@@ -288,7 +289,7 @@ static void on_waiting_interrupted(fuse_req_t req, void *arg)
 {
     struct past_waiter *waiting = arg, **at = NULL;
     struct pasts *pasts = waiting->pasts;
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     waiting->interrupted = true;
     for (size_t i = 0; i < LIMIT_PASTS && (!at || !*at); i++)
         for (at = &pasts->list[i].waiting; *at && *at != waiting;)
@@ -296,7 +297,7 @@ static void on_waiting_interrupted(fuse_req_t req, void *arg)
     const bool found = *at;
     if (found)
         *at = waiting->next;
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (!found) /* not queued yet, or already taken: another thread replies */
         return;
     reply_code(req, ERR_INTERRUPTED);
@@ -308,7 +309,7 @@ static void await(struct pasts *pasts, const struct past_call *call)
     struct past_waiter *waiting = mem_alloc(sizeof *waiting);
     *waiting = (struct past_waiter){.pasts = pasts, .call = *call};
     fuse_req_interrupt_func(call->req, on_waiting_interrupted, waiting);
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     struct past *past = pasts_find_number(pasts, past_number(call->ino));
     int code = !past                  ? ERR_NO_NODE
                : waiting->interrupted ? ERR_INTERRUPTED
@@ -319,7 +320,7 @@ static void await(struct pasts *pasts, const struct past_call *call)
         past->waiting = waiting;
         pthread_cond_broadcast(&pasts->moved);
     }
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (code != ERR_OK)
         reply_waiting(waiting, NULL, code);
 }
@@ -329,13 +330,13 @@ static void await(struct pasts *pasts, const struct past_call *call)
 void pasts_answer(struct pasts *pasts, const struct past_call *call)
 {
     struct past_tree *tree = NULL;
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     struct past *past = pasts_find_number(pasts, past_number(call->ino));
     if (past) {
         past->left->used_ms = clock_ms();
         tree = past->tree && !call->check ? past_tree_ref(past->tree) : NULL;
     }
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (tree)
         call->answer(call, tree);
     else if (past)
@@ -351,7 +352,7 @@ void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_ca
     struct past_call top = *call;
     top.is_lookup = true;
     int code = strlen(call->name) < HANDOVER_PAST_NAME ? ERR_OK : ERR_INVALID;
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     struct past *past = code != ERR_OK ? NULL : pasts_find_moment(pasts, directory, call->name, process);
     if (code == ERR_OK && !past)
         code = pasts_add(pasts, directory, call->name, process, &past);
@@ -361,7 +362,7 @@ void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_ca
             left->users[left->next_user++ % LIMIT_PAST_USERS] = process;
         top.ino = past_top(atomic_load(&left->number));
     }
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (code == ERR_OK) {
         pasts_answer(pasts, &top);
         return;
@@ -373,7 +374,7 @@ void pasts_look_up(struct pasts *pasts, uint64_t directory, const struct past_ca
 void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg, const char *name, fuse_ino_t ino),
                 void *arg)
 {
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     for (size_t i = 0; i < LIMIT_PASTS; i++) {
         const struct handover_past *left = pasts->list[i].left;
         const uint64_t number = atomic_load(&left->number);
@@ -384,22 +385,22 @@ void pasts_each(struct pasts *pasts, uint64_t directory, void (*visit)(void *arg
         if (number && pasts->list[i].tree && left->directory == directory && !again)
             visit(arg, left->name, past_top(number));
     }
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
 }
 
 void pasts_drop(struct pasts *pasts)
 {
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     pasts->drops++;
     for (size_t i = 0; i < LIMIT_PASTS; i++)
         past_drop_tree(&pasts->list[i]);
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
 }
 
 void pasts_info(struct pasts *pasts, struct pasts_info *info)
 {
     *info = (struct pasts_info){0};
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     for (size_t i = 0; i < LIMIT_PASTS; i++) {
         const struct past *past = &pasts->list[i];
         info->kept += past->tree != NULL;
@@ -407,7 +408,7 @@ void pasts_info(struct pasts *pasts, struct pasts_info *info)
         for (const struct past_waiter *waiting = past->waiting; waiting; waiting = waiting->next)
             info->waiting++;
     }
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
 }
 
 /* --- start and stop --- */
@@ -418,7 +419,7 @@ struct pasts *pasts_new(struct handover *handover, const struct client_options *
     pasts->handover = handover;
     pasts->options = *reach;
     pasts->options.asks_only = pasts->options.unknown_hosts = true;
-    pthread_mutex_init(&pasts->mutex, NULL);
+    mutex_init(&pasts->mutex, RANK_PASTS);
     condition_init(&pasts->moved);
     for (size_t i = 0; i < LIMIT_PASTS; i++)
         pasts->list[i].left = &handover->pasts[i];
@@ -427,11 +428,11 @@ struct pasts *pasts_new(struct handover *handover, const struct client_options *
 
 void pasts_stop(struct pasts *pasts)
 {
-    pthread_mutex_lock(&pasts->mutex);
+    mutex_lock(&pasts->mutex);
     pasts->stopping = true;
     pthread_cond_broadcast(&pasts->moved);
     const bool runs = pasts->runs;
-    pthread_mutex_unlock(&pasts->mutex);
+    mutex_unlock(&pasts->mutex);
     if (runs)
         pthread_join(pasts->thread, NULL);
     pasts->runs = false;
@@ -443,6 +444,6 @@ void pasts_free(struct pasts *pasts)
     for (size_t i = 0; i < LIMIT_PASTS; i++)
         free_way(&pasts->list[i].way);
     pthread_cond_destroy(&pasts->moved);
-    pthread_mutex_destroy(&pasts->mutex);
+    mutex_destroy(&pasts->mutex);
     free(pasts);
 }

@@ -5,6 +5,7 @@
 
 #include <pthread.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/past/past.h"
 
@@ -26,7 +27,7 @@ struct past {
 struct pasts {
     struct handover *handover;
     struct client_options options;
-    pthread_mutex_t mutex; /* Protects all fields below. No other lock is taken under it. */
+    struct mutex mutex; /* Protects all fields below. No other lock is taken under it. */
     pthread_cond_t moved;
     pthread_t thread;
     bool runs; /* The thread has been started and not joined yet. */

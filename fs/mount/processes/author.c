@@ -1,11 +1,11 @@
 #include "fs/mount/processes/author.h"
 
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -22,14 +22,14 @@ struct recent_caller {
 };
 
 struct authors {
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct recent_caller callers[RECENT_CALLERS]; /* indexed by tid % RECENT_CALLERS */
 };
 
 struct authors *authors_new(void)
 {
     struct authors *authors = mem_new(sizeof *authors);
-    pthread_mutex_init(&authors->lock, NULL);
+    mutex_init(&authors->lock, RANK_AUTHORS);
     for (size_t i = 0; i < RECENT_CALLERS; i++)
         authors->callers[i].comm = -1;
     return authors;
@@ -40,7 +40,7 @@ void authors_free(struct authors *authors)
     for (size_t i = 0; i < RECENT_CALLERS; i++)
         if (authors->callers[i].comm >= 0)
             close(authors->callers[i].comm);
-    pthread_mutex_destroy(&authors->lock);
+    mutex_destroy(&authors->lock);
     free(authors);
 }
 
@@ -70,7 +70,7 @@ struct author author_of(fuse_req_t req)
     if (tid <= 0)
         return author;
     struct recent_caller *caller = &authors->callers[tid % RECENT_CALLERS];
-    pthread_mutex_lock(&authors->lock);
+    mutex_lock(&authors->lock);
     const bool known = caller->tid == tid && (caller->pid == tid || clock_ms() - caller->opened_ms < THREAD_TRUST_MS);
     if (!known || !read_command(caller, &author)) {
         open_caller(caller, tid);
@@ -78,6 +78,6 @@ struct author author_of(fuse_req_t req)
     }
     if (caller->pid)
         author.pid = (uint32_t)caller->pid;
-    pthread_mutex_unlock(&authors->lock);
+    mutex_unlock(&authors->lock);
     return author;
 }

@@ -1,9 +1,9 @@
 #include "fs/mount/processes/backups.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -16,7 +16,7 @@ struct backup {
 };
 
 struct backups {
-    pthread_mutex_t lock;
+    struct mutex lock;
     size_t next; /* the oldest slot */
     struct backup slots[LIMIT_EDITOR_BACKUPS];
 };
@@ -24,13 +24,13 @@ struct backups {
 struct backups *backups_new(void)
 {
     struct backups *backups = mem_new(sizeof *backups);
-    pthread_mutex_init(&backups->lock, NULL);
+    mutex_init(&backups->lock, RANK_BACKUPS);
     return backups;
 }
 
 void backups_free(struct backups *backups)
 {
-    pthread_mutex_destroy(&backups->lock);
+    mutex_destroy(&backups->lock);
     free(backups);
 }
 
@@ -66,10 +66,10 @@ void backups_note(fuse_req_t req, const struct op_rename *rename)
         return;
     backup.until_ms = clock_ms() + LIMIT_EDITOR_BACKUP_MS;
     memcpy(backup.name, rename->from.path.at, rename->from.path.len);
-    pthread_mutex_lock(&backups->lock);
+    mutex_lock(&backups->lock);
     backups->slots[backups->next] = backup;
     backups->next = (backups->next + 1) % LIMIT_EDITOR_BACKUPS;
-    pthread_mutex_unlock(&backups->lock);
+    mutex_unlock(&backups->lock);
 }
 
 /* The newest note of the name counts. It stays after its use, because the kernel may repeat the call. */
@@ -78,7 +78,7 @@ uint64_t backups_find(fuse_req_t req, struct where name)
     struct backups *backups = mount_of(req)->backups;
     struct backup found = {0};
     const uint64_t now_ms = clock_ms();
-    pthread_mutex_lock(&backups->lock);
+    mutex_lock(&backups->lock);
     for (size_t age = 1; age <= LIMIT_EDITOR_BACKUPS && !found.id; age++) {
         const struct backup *slot =
             &backups->slots[(backups->next + LIMIT_EDITOR_BACKUPS - age) % LIMIT_EDITOR_BACKUPS];
@@ -87,6 +87,6 @@ uint64_t backups_find(fuse_req_t req, struct where name)
         if (slot->directory == name.id && bytes_are(name.path, slot->name))
             found = *slot;
     }
-    pthread_mutex_unlock(&backups->lock);
+    mutex_unlock(&backups->lock);
     return found.id && found.process == process_of(fuse_req_ctx(req)->pid) ? found.id : 0;
 }

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
@@ -37,7 +37,7 @@ struct fdtable {
 };
 
 struct fdtables {
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct fdtable *kept; /* The most recently used comes first. */
     unsigned count;
     int loadavg; /* /proc/loadavg, or -1 */
@@ -46,7 +46,7 @@ struct fdtables {
 struct fdtables *fdtables_new(void)
 {
     struct fdtables *tables = mem_new(sizeof *tables);
-    pthread_mutex_init(&tables->lock, NULL);
+    mutex_init(&tables->lock, RANK_FDTABLES);
     tables->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
     return tables;
 }
@@ -69,7 +69,7 @@ void fdtables_free(struct fdtables *tables)
     }
     if (tables->loadavg >= 0)
         close(tables->loadavg);
-    pthread_mutex_destroy(&tables->lock);
+    mutex_destroy(&tables->lock);
     free(tables);
 }
 
@@ -98,13 +98,13 @@ void fdtable_close(struct fdtable *table)
 static struct fdtable *take_kept(struct fdtables *tables, pid_t pid)
 {
     struct fdtable *table;
-    pthread_mutex_lock(&tables->lock);
+    mutex_lock(&tables->lock);
     DL_SEARCH_SCALAR(tables->kept, table, pid, pid);
     if (table) {
         DL_DELETE(tables->kept, table);
         tables->count--;
     }
-    pthread_mutex_unlock(&tables->lock);
+    mutex_unlock(&tables->lock);
     if (table && !process_ended(table->pidfd))
         return table;
     if (table)
@@ -132,14 +132,14 @@ void fdtables_put(struct fdtables *tables, struct fdtable *table)
         fdtable_close(table);
         return;
     }
-    pthread_mutex_lock(&tables->lock);
+    mutex_lock(&tables->lock);
     DL_PREPEND(tables->kept, table);
     if (++tables->count > LIMIT_KEPT_TABLES) {
         last = tables->kept->prev;
         DL_DELETE(tables->kept, last);
         tables->count--;
     }
-    pthread_mutex_unlock(&tables->lock);
+    mutex_unlock(&tables->lock);
     if (last)
         fdtable_close(last);
 }

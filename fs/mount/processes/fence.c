@@ -1,4 +1,5 @@
 /* Says who is fenced. */
+#include <assert.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -17,7 +18,7 @@ struct fence *fence_new(int signal, struct handover *handover)
     fence->signal = signal;
     fence->init = process_first_is_init() ? FIRST_PID : 0;
     fence->handover = handover;
-    pthread_mutex_init(&fence->lock, NULL);
+    mutex_init(&fence->lock, RANK_FENCE);
     atomic_store(&fence->losses, 1);
     atomic_store(&fence->unseen, handover && handover_left(handover)); /* the previous worker may have seen a loss */
     return fence;
@@ -28,12 +29,31 @@ void fence_free(struct fence *fence)
     for (size_t i = 0; i < fence->count; i++)
         if (fence->list[i].pidfd >= 0)
             close(fence->list[i].pidfd);
-    pthread_mutex_destroy(&fence->lock);
+    mutex_destroy(&fence->lock);
     free(fence->list);
     free(fence);
 }
 
 /* --- the table, locked --- */
+
+void fence_table_check(const struct fence *fence)
+{
+    const uint64_t unseen = atomic_load(&fence->unseen);
+    for (size_t i = 0; i < fence->count; i++) {
+        const struct fenced *fenced = &fence->list[i];
+        assert(fenced->pidfd >= 0 || fenced->group > 0);                              /* 1 */
+        assert(fenced->pidfd < 0 || (fenced->pid > 0 && fenced->pid != fence->init)); /* 2 */
+        assert(fenced->key && fenced->noted);                                         /* 3 */
+    }
+    assert(unseen <= atomic_load(&fence->losses)); /* 4 */
+}
+
+void fence_unlock(struct fence *fence)
+{
+    if (PACT_CHECKS)
+        fence_table_check(fence);
+    mutex_unlock(&fence->lock);
+}
 
 bool fenced_covers(const struct fenced *fenced, pid_t pid, pid_t group)
 {
@@ -131,7 +151,7 @@ bool fence_holds(struct mount *mount, pid_t tid, uint64_t claim)
     struct newcomers newcomers = {.count = 0};
     bool is_covered = false, is_free = false;
     for (size_t i = 0; i < PROCESS_ANCESTORS && !is_free && process_identify(tid, &process); i++) {
-        pthread_mutex_lock(&fence->lock);
+        mutex_lock(&fence->lock);
         if (newcomers.count == i && i < LIMIT_FAMILY && !fence_covers(fence, process.pid, 0))
             newcomers.pids[newcomers.count++] = process.pid;
         for (size_t at = 0; at < fence->count && !is_free; at++) {
@@ -139,7 +159,7 @@ bool fence_holds(struct mount *mount, pid_t tid, uint64_t claim)
             is_covered |= covers;
             is_free = covers && is_regained(mount, &newcomers, fence->list[at].claim, claim);
         }
-        pthread_mutex_unlock(&fence->lock);
+        fence_unlock(fence);
         tid = process.parent;
     }
     return is_covered && !is_free;
@@ -178,7 +198,7 @@ bool fence_sweep(struct mount *mount)
     size_t kept = 0;
     if (!atomic_load(&fence->count))
         return false;
-    pthread_mutex_lock(&fence->lock);
+    mutex_lock(&fence->lock);
     for (size_t i = 0; i < fence->count; i++) {
         if (look_again(&fence->list[i]))
             fence->list[kept++] = fence->list[i];
@@ -187,6 +207,6 @@ bool fence_sweep(struct mount *mount)
     }
     atomic_store(&fence->count, kept);
     fence_save(fence);
-    pthread_mutex_unlock(&fence->lock);
+    fence_unlock(fence);
     return kept > 0;
 }

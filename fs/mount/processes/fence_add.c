@@ -25,29 +25,29 @@ static void fence_append(struct mount *mount, struct fence *fence, struct fenced
     if (fence->handover)
         record_add(mount->record, &(struct record_holder){fenced.key, fenced.pidfd >= 0 ? fenced.pid : 0, fenced.group,
                                                           fenced.noted, fenced.claim});
-    pthread_mutex_lock(&fence->lock);
+    mutex_lock(&fence->lock);
     fence->list = mem_reserve(fence->list, &fence->capacity, fence->count + 1, sizeof *fence->list);
     fence->list[fence->count] = fenced;
     atomic_store(&fence->count, fence->count + 1);
-    pthread_mutex_unlock(&fence->lock);
+    fence_unlock(fence);
 }
 
 /* Returns whether the process itself is in the table, not only its group or an ancestor. */
 static bool is_entered(struct fence *fence, pid_t pid)
 {
-    pthread_mutex_lock(&fence->lock);
+    mutex_lock(&fence->lock);
     const bool entered = fence_covers(fence, pid, 0);
-    pthread_mutex_unlock(&fence->lock);
+    fence_unlock(fence);
     return entered;
 }
 
 static bool has_group(struct fence *fence, pid_t group, uint64_t claim)
 {
     bool found = false;
-    pthread_mutex_lock(&fence->lock);
+    mutex_lock(&fence->lock);
     for (size_t i = 0; i < fence->count && !found; i++)
         found = fence->list[i].group == group && (!claim || fence->list[i].claim == claim);
-    pthread_mutex_unlock(&fence->lock);
+    fence_unlock(fence);
     return found;
 }
 
@@ -75,7 +75,7 @@ static bool is_us(pid_t pid)
  * process that dies of the signal orphans its children. */
 static void tell_all(struct fence *fence)
 {
-    pthread_mutex_lock(&fence->lock);
+    mutex_lock(&fence->lock);
     fence_save(fence);
     for (size_t i = 0; i < fence->count; i++) {
         struct fenced *fenced = &fence->list[i];
@@ -83,7 +83,7 @@ static void tell_all(struct fence *fence)
             syscall(SYS_pidfd_send_signal, fenced->pidfd, fence->signal, NULL, 0);
         fenced->told = true;
     }
-    pthread_mutex_unlock(&fence->lock);
+    fence_unlock(fence);
 }
 
 /* --- relatives --- */
@@ -123,10 +123,10 @@ static void mark_members(struct fence *fence, struct snapshot *snapshot)
     bool more = true;
     if (snapshot->count)
         qsort(snapshot->list, snapshot->count, sizeof *snapshot->list, by_pid);
-    pthread_mutex_lock(&fence->lock);
+    mutex_lock(&fence->lock);
     for (size_t i = 0; i < snapshot->count; i++)
         snapshot->list[i].fenced = fence_covers(fence, snapshot->list[i].pid, snapshot->list[i].group);
-    pthread_mutex_unlock(&fence->lock);
+    fence_unlock(fence);
     while (more) {
         more = false;
         for (size_t i = 0; i < snapshot->count; i++) {

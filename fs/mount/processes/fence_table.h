@@ -1,9 +1,14 @@
-/* fence_table.h - the table that fence.c consults and fence_add.c fills. */
+/* fence_table.h - the table that fence.c consults and fence_add.c fills.
+ *
+ * fence_table_check asserts these invariants whenever the lock is released:
+ *  1. Each entry has a process or a group, so fence_sweep leaves no entry that fences nobody.
+ *  2. A system's init is never an entry's process, because that would fence every process of the host.
+ *  3. Each entry has a key and a time, by which a later pactfs recognises the process.
+ *  4. `unseen` names a loss that has happened. */
 #ifndef PACT_FENCE_TABLE_H
 #define PACT_FENCE_TABLE_H
 
-#include <pthread.h>
-
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/processes/fence.h"
 
 /* The first process of a pid namespace is an ancestor of all others, so its group never fences it. */
@@ -17,7 +22,7 @@ struct fence {
     _Atomic uint64_t unseen;   /* the last loss that may fence invisible callers; 0: none */
     _Atomic uint64_t losses;
     _Atomic size_t count; /* of the list, for a look without the lock */
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct fenced *list;
     size_t capacity;
 };
@@ -27,6 +32,9 @@ struct fence {
 /* Returns whether the entry has this process, or else its group. The group may be 0. */
 bool fenced_covers(const struct fenced *fenced, pid_t pid, pid_t group);
 bool fence_covers(const struct fence *fence, pid_t pid, pid_t group);
+void fence_table_check(const struct fence *fence);
+/* Releases the lock. With PACT_CHECKS, it calls fence_table_check first. */
+void fence_unlock(struct fence *fence);
 /* Copies the table to the handover, for the next worker. */
 void fence_save(const struct fence *fence);
 

@@ -11,6 +11,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
 #include "fs/mount/processes/fence.h"
@@ -54,7 +55,7 @@ struct holders {
     bool inherits; /* A previous worker left owners. Once INIT has come, the handover says so of this one, too. */
     _Atomic bool stopping;
     int epoll, wake;
-    pthread_mutex_t lock; /* of what is below */
+    struct mutex lock; /* of what is below */
     uint64_t last_key;
     size_t noted;   /* holders with any count */
     size_t holding; /* holders of something that is lost with the session */
@@ -221,7 +222,7 @@ int holders_note_process(struct mount *mount, const struct process *process, int
     struct holders *holders = mount->holders;
     int code = ERR_OK;
     *key = 0;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     struct holder *holder = find_living(holders, process->pid);
     if (!holder)
         code = holder_add(holders, process, pidfd, &holder);
@@ -229,7 +230,7 @@ int holders_note_process(struct mount *mount, const struct process *process, int
         close(pidfd);
     if (code == ERR_OK)
         code = holder_note(holders, holder, holding, key);
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     return code;
 }
 
@@ -238,13 +239,13 @@ int holders_note_process(struct mount *mount, const struct process *process, int
 static bool note_known(struct holders *holders, pid_t pid, uint64_t identity, enum holding holding, uint64_t *key,
                        int *code)
 {
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     struct holder *holder = find_living(holders, pid);
     if (holder && identity && holder->identity != identity)
         *code = ERR_INVALID;
     else if (holder)
         *code = holder_note(holders, holder, holding, key);
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     return holder;
 }
 
@@ -272,70 +273,70 @@ void holders_drop(struct mount *mount, uint64_t key, enum holding holding, uint6
     struct holders *holders = mount->holders;
     if (!key)
         return;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     struct holder *holder = holder_find(holders, key);
     if (holder && holder->counts[holding])
         count(holders, holder, holding, claim, -1);
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
 }
 
 void holders_turn(struct mount *mount, uint64_t key, enum holding to, uint64_t claim)
 {
     struct holders *holders = mount->holders;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     struct holder *holder = key ? holder_find(holders, key) : NULL;
     if (holder && holder->counts[ASKS]) {
         count(holders, holder, to, claim, 1);
         count(holders, holder, ASKS, 0, -1);
     }
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
 }
 
 bool holders_have_claim(struct mount *mount, pid_t pid, uint64_t claim)
 {
-    pthread_mutex_lock(&mount->holders->lock);
+    mutex_lock(&mount->holders->lock);
     const struct holder *holder = find_living(mount->holders, pid);
     const bool has = holder && find_claim(holder, claim);
-    pthread_mutex_unlock(&mount->holders->lock);
+    mutex_unlock(&mount->holders->lock);
     return has;
 }
 
 bool holders_alive(struct mount *mount, uint64_t key)
 {
     struct holders *holders = mount->holders;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     const struct holder *holder = holder_find(holders, key);
     bool alive = holder && holder->pidfd >= 0 && !process_ended(holder->pidfd);
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     return alive;
 }
 
 pid_t holders_process(struct mount *mount, uint64_t key, uint64_t *identity)
 {
     struct holders *holders = mount->holders;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     const struct holder *holder = holder_find(holders, key);
     pid_t pid = holder ? holder->pid : 0;
     *identity = holder ? holder->identity : 0;
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     return pid;
 }
 
 uint64_t holders_count(struct mount *mount)
 {
     struct holders *holders = mount->holders;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     uint64_t holding = holders->holding;
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     return holding;
 }
 
 uint64_t holders_new_key(struct mount *mount)
 {
     struct holders *holders = mount->holders;
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     uint64_t key = ++holders->last_key;
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     return key;
 }
 
@@ -367,7 +368,7 @@ static void tell_loss(struct mount *mount, enum loss loss)
     struct holders *holders = mount->holders;
     struct holder *holder, *next;
     struct losers losers = {0};
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     HASH_ITER(hh, holders->by_key, holder, next)
     {
         const bool loses = loss == LOSS_BY_UNMOUNT ? holder->counts[HOLDS] : holds_any(holder);
@@ -376,7 +377,7 @@ static void tell_loss(struct mount *mount, enum loss loss)
         if (loses && loss != LOSS_IN_DOUBT)
             holder_drop(holders, holder);
     }
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     (loss == LOSS_IN_DOUBT ? fence_warn : fence_add)(mount, losers.list, losers.count);
     for (size_t i = 0; i < losers.count; i++) {
         if (loss != LOSS_IN_DOUBT) /* The fence has lines of its own. */
@@ -406,14 +407,14 @@ void holders_warn(struct mount *mount)
 
 static void died(struct holders *holders, uint64_t key)
 {
-    pthread_mutex_lock(&holders->lock);
+    mutex_lock(&holders->lock);
     struct holder *holder = holder_find(holders, key);
     bool noted = holder && is_noted(holder);
     if (noted)
         holder_on_process_death(holders, holder);
     else if (holder)
         holder_drop(holders, holder);
-    pthread_mutex_unlock(&holders->lock);
+    mutex_unlock(&holders->lock);
     if (noted)
         owners_on_process_death(holders->mount, key);
 }
@@ -452,7 +453,7 @@ struct holders *holders_new(struct mount *mount, size_t limit)
     holders->limit = limit;
     holders->epoll = epoll_create1(EPOLL_CLOEXEC);
     holders->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    pthread_mutex_init(&holders->lock, NULL);
+    mutex_init(&holders->lock, RANK_HOLDERS);
     if (holders->epoll >= 0 && holders->wake >= 0 && !epoll_ctl(holders->epoll, EPOLL_CTL_ADD, holders->wake, &event))
         return holders;
     holders_free(holders);
@@ -486,6 +487,6 @@ void holders_free(struct holders *holders)
         close(holders->epoll);
     if (holders->wake >= 0)
         close(holders->wake);
-    pthread_mutex_destroy(&holders->lock);
+    mutex_destroy(&holders->lock);
     free(holders);
 }

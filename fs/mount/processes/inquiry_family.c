@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <signal.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
@@ -22,21 +23,21 @@ struct parentage {
 /* Callers share most ancestors, so a new caller usually costs one read of /proc. The pid is 0 if that fails. */
 static struct parentage parentage_of(pid_t tid, uint64_t now_ms)
 {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct mutex lock = {PTHREAD_MUTEX_INITIALIZER, RANK_FAMILY};
     static struct parentage recent[RECENT_THREADS];
     struct parentage *slot = &recent[tid % RECENT_THREADS];
     struct process process;
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     struct parentage found = *slot;
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     if (found.tid == tid && now_ms < found.read_ms + PARENT_TRUST_MS)
         return found;
     if (!process_read(tid, &process))
         return (struct parentage){0};
     found = (struct parentage){tid, process.pid, process.parent, now_ms};
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     *slot = found;
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     return found;
 }
 

@@ -1,13 +1,13 @@
 #include "fs/mount/processes/owner.h"
 
 #include <linux/capability.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 #include <uthash.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fdtable.h"
@@ -43,7 +43,7 @@ struct owner {
 };
 
 struct owners {
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct handover *handover;
     size_t free_count;
     uint32_t free[HANDOVER_OWNED]; /* places in the handover */
@@ -64,7 +64,7 @@ struct removal {
 struct owners *owners_new(struct handover *handover)
 {
     struct owners *owners = mem_new(sizeof *owners);
-    pthread_mutex_init(&owners->lock, NULL);
+    mutex_init(&owners->lock, RANK_OWNERS);
     owners->handover = handover;
     bool left = handover_left(handover); /* else all are free: see handles_new */
     for (uint32_t i = HANDOVER_OWNED; i-- > 0;)
@@ -177,7 +177,7 @@ static void owned_clear(struct owners *owners)
 void owners_free(struct owners *owners)
 {
     owned_clear(owners);
-    pthread_mutex_destroy(&owners->lock);
+    mutex_destroy(&owners->lock);
     free(owners);
 }
 
@@ -185,11 +185,11 @@ void owners_free(struct owners *owners)
 static bool owned_forget(struct mount *mount, uint64_t id)
 {
     struct owners *owners = mount->owners;
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     struct owned *owned = owned_find(owners, id);
     bool in_flight = owned && owned->in_flight;
     struct owning noted = owned ? owned_take_out(owners, owned) : (struct owning){0};
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     drop_owning(mount, &noted);
     return in_flight;
 }
@@ -243,9 +243,9 @@ static void finish_removal(void *arg, const struct result *result)
             owned_forget(mount, removal->ids[i]);
     } else {
         bool alone = removal->count > 1 && (result->code == ERR_NO_NODE || result->code == ERR_ACCESS);
-        pthread_mutex_lock(&mount->owners->lock);
+        mutex_lock(&mount->owners->lock);
         put_back(mount->owners, removal, alone);
-        pthread_mutex_unlock(&mount->owners->lock);
+        mutex_unlock(&mount->owners->lock);
         holders_wake(mount);
     }
     free(removal);
@@ -299,14 +299,14 @@ static bool remove_some(struct mount *mount)
     struct owner *owner, *next;
     struct removal *removal = mem_new(sizeof *removal);
     bool some = false;
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     HASH_ITER(hh, owners->owners, owner, next)
     {
         some = !owners->retry_ms && owner->dead && collect(mount, owner, removal);
         if (some)
             break;
     }
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     if (some)
         submit_removal(mount, removal);
     else
@@ -321,13 +321,13 @@ static bool forget_made(struct mount *mount, uint64_t key)
     struct owners *owners = mount->owners;
     struct owning noted = {0};
     struct owned *owned = NULL;
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     const struct owner *owner = find_owner(owners, key);
     if (owner)
         DL_SEARCH_SCALAR(owner->nodes, owned, stays, true);
     if (owned)
         noted = owned_take_out(owners, owned);
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     drop_owning(mount, &noted);
     return owned;
 }
@@ -336,12 +336,12 @@ static bool forget_made(struct mount *mount, uint64_t key)
 static void fence_job(struct mount *mount, uint64_t key)
 {
     struct owning job = {0};
-    pthread_mutex_lock(&mount->owners->lock);
+    mutex_lock(&mount->owners->lock);
     const struct owner *owner = find_owner(mount->owners, key);
     for (const struct owned *owned = owner ? owner->nodes : NULL; owned && !job.leader.pid; owned = owned->next)
         if (owned->leader.pid && !is_kept_by_lock(mount, owned->id))
             job = (struct owning){.claim = owned->claim, .leader = owned->leader};
-    pthread_mutex_unlock(&mount->owners->lock);
+    mutex_unlock(&mount->owners->lock);
     if (job.leader.pid)
         fence_orphans(mount, &job.leader, job.claim);
 }
@@ -352,11 +352,11 @@ void owners_on_process_death(struct mount *mount, uint64_t key)
     while (forget_made(mount, key))
         continue;
     fence_job(mount, key);
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     struct owner *owner = find_owner(owners, key);
     if (owner)
         owner->dead = true;
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     while (owner && remove_some(mount))
         continue;
 }
@@ -364,16 +364,16 @@ void owners_on_process_death(struct mount *mount, uint64_t key)
 bool owners_retry(struct mount *mount)
 {
     struct owners *owners = mount->owners;
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     bool waits = owners->retry_ms, due = waits && owners->retry_ms <= clock_ms();
     if (due)
         owners->retry_ms = 0;
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     while (due && remove_some(mount))
         continue;
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     waits = owners->retry_ms;
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     return waits;
 }
 
@@ -415,10 +415,10 @@ int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, str
 
 bool owner_has(struct mount *mount, const struct owning *owning, const struct node_stat *stat)
 {
-    pthread_mutex_lock(&mount->owners->lock);
+    mutex_lock(&mount->owners->lock);
     const struct owned *owned = owned_find(mount->owners, stat->id);
     const uint64_t key = owned && !owned->stays ? owned->key : 0;
-    pthread_mutex_unlock(&mount->owners->lock);
+    mutex_unlock(&mount->owners->lock);
     return stat->ephemeral_owner == atomic_load(&mount->own_session) && key == (owning->stays ? 0 : owning->key);
 }
 
@@ -448,12 +448,12 @@ void owner_settle(struct mount *mount, struct owning *owning, const struct resul
     }
     holders_turn(mount, noted.key, holding_of(noted.stays), noted.claim);
     pid_t pid = holders_process(mount, noted.key, &identity);
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     struct owned *old = owned_find(owners, id);
     if (old)
         before = owned_take_out(owners, old);
     owned_add(owners, &noted, id, note_owned(owners, id, pid, identity, &noted));
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     drop_owning(mount, &before);
     if (!holders_alive(mount, noted.key))
         owners_on_process_death(mount, noted.key);
@@ -485,13 +485,13 @@ static void restore_owned(struct mount *mount, struct handover_owned *left)
     bool ours = is_ours(mount, id), stays = left->stays;
     uint64_t holder = ours ? find_holder(mount, left) : 0, key = holder ? holder : holders_new_key(mount);
     const struct owning owning = {.key = key, .stays = stays, .claim = left->claim, .leader = left->leader};
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     bool needless = !ours || owned_find(owners, id); /* gone, or settled anew by a call that was sent again */
     if (needless)
         give_back(owners, left);
     else
         owned_add(owners, &owning, id, left);
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     if (needless)
         holders_drop(mount, holder, holding_of(stays), owning.claim);
     else if (!holder)
@@ -504,11 +504,11 @@ void owners_restore(struct mount *mount)
     bool left[HANDOVER_OWNED];
     for (size_t i = 0; i < HANDOVER_OWNED; i++)
         left[i] = atomic_load(&mount->handover->owned[i].id);
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     for (const struct owned *owned = owners->nodes; owned; owned = owned->hh.next)
         if (owned->left)
             left[owned->left - mount->handover->owned] = false;
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     for (size_t i = 0; i < HANDOVER_OWNED; i++)
         if (left[i])
             restore_owned(mount, &mount->handover->owned[i]);
@@ -520,12 +520,12 @@ void owners_restore(struct mount *mount)
 static void reconsider(struct mount *mount, uint64_t id)
 {
     struct owners *owners = mount->owners;
-    pthread_mutex_lock(&owners->lock);
+    mutex_lock(&owners->lock);
     const struct owned *owned = owned_find(owners, id);
     const bool is_due = id ? owned && owned->owner->dead : owners->hanging;
     if (is_due)
         owners->retry_ms = clock_ms();
-    pthread_mutex_unlock(&owners->lock);
+    mutex_unlock(&owners->lock);
     if (is_due)
         holders_wake(mount);
 }
@@ -557,15 +557,15 @@ bool owners_removed(const struct mount *mount, uint64_t zxid)
 
 void owners_lose(struct mount *mount)
 {
-    pthread_mutex_lock(&mount->owners->lock);
+    mutex_lock(&mount->owners->lock);
     owned_clear(mount->owners);
-    pthread_mutex_unlock(&mount->owners->lock);
+    mutex_unlock(&mount->owners->lock);
 }
 
 uint64_t owners_count(struct mount *mount)
 {
-    pthread_mutex_lock(&mount->owners->lock);
+    mutex_lock(&mount->owners->lock);
     uint64_t count = mount->owners->hanging;
-    pthread_mutex_unlock(&mount->owners->lock);
+    mutex_unlock(&mount->owners->lock);
     return count;
 }

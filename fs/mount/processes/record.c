@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/log.h"
 #include "proto/base/memory.h"
 #include "proto/os/replace_file.h"
@@ -42,8 +42,8 @@ struct record {
     struct record_holder *previous_holders;
     size_t previous_count;
 
-    pthread_mutex_t lock; /* of what is below */
-    int fd;               /* locked with flock(2) as long as this pactfs lives; -1: none */
+    struct mutex lock; /* of what is below */
+    int fd;            /* locked with flock(2) as long as this pactfs lives; -1: none */
     bool begun;
     struct client_identity session;
     struct line *lines;
@@ -256,7 +256,7 @@ struct record *record_open(const char *servers, const char *mountpoint)
     struct record *record = mem_new(sizeof *record);
     record->servers = mem_text(servers);
     record->mountpoint = mem_text(mountpoint);
-    pthread_mutex_init(&record->lock, NULL);
+    mutex_init(&record->lock, RANK_RECORD);
     find_boot(record);
     find_path(record);
     record->fd = record->path[0] ? open_file(record) : -1;
@@ -282,7 +282,7 @@ void record_close(struct record *record, bool clean)
     free(record->previous_holders);
     free(record->servers);
     free(record->mountpoint);
-    pthread_mutex_destroy(&record->lock);
+    mutex_destroy(&record->lock);
     free(record);
 }
 
@@ -375,31 +375,31 @@ static void record_append(struct record *record, const char *text, size_t len)
 
 void record_begin(struct record *record, const struct client_identity *session)
 {
-    pthread_mutex_lock(&record->lock);
+    mutex_lock(&record->lock);
     bool known = record->begun && record->session.session == session->session;
     record->begun = true;
     record->session = *session;
     if (!known)
         write_anew(record);
-    pthread_mutex_unlock(&record->lock);
+    mutex_unlock(&record->lock);
 }
 
 void record_add(struct record *record, const struct record_holder *holder)
 {
     char text[LINE_BYTES];
     const size_t len = strlen(holder_line(holder, text));
-    pthread_mutex_lock(&record->lock);
+    mutex_lock(&record->lock);
     add_line(record, holder);
     record_append(record, text, len);
-    pthread_mutex_unlock(&record->lock);
+    mutex_unlock(&record->lock);
 }
 
 void record_remove(struct record *record, uint64_t key)
 {
     char text[64];
     int len = snprintf(text, sizeof text, "- %" PRIu64 "\n", key);
-    pthread_mutex_lock(&record->lock);
+    mutex_lock(&record->lock);
     if (remove_line(record, key))
         record_append(record, text, (size_t)len);
-    pthread_mutex_unlock(&record->lock);
+    mutex_unlock(&record->lock);
 }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/events/path_units.h"
@@ -42,7 +43,7 @@ struct early {
     struct fuse_attr root;
     pid_t retrying[RETRYING_MAX]; /* A ring of the threads that got ESTALE. 0 in a free slot. */
     size_t retries;
-    pthread_mutex_t lock; /* Protects `deferred` once the thread has ended. */
+    struct mutex lock; /* Protects `deferred` once the thread has ended. */
     struct deferred *deferred;
     _Atomic size_t deferred_count;
 };
@@ -253,7 +254,7 @@ struct early *early_start(struct mount *mount, const struct stat *covered)
                                      .nlink = 2,
                                      .uid = covered->st_uid,
                                      .gid = covered->st_gid};
-    pthread_mutex_init(&early->lock, NULL);
+    mutex_init(&early->lock, RANK_EARLY);
     set_nonblocking(early->device, true);
     early->runs = early->stop_fd >= 0 && !pthread_create(&early->thread, NULL, run_early, early);
     if (early->runs)
@@ -277,7 +278,7 @@ size_t early_take(struct early *early, void *at, size_t cap)
     size_t len = 0;
     if (!early || !early->deferred_count)
         return 0;
-    pthread_mutex_lock(&early->lock);
+    mutex_lock(&early->lock);
     const struct fuse_in_header *request = early->deferred ? early->deferred->request : NULL;
     if (request && request->len <= cap) {
         len = request->len;
@@ -285,7 +286,7 @@ size_t early_take(struct early *early, void *at, size_t cap)
         request_set_unique(request->unique);
         drop_deferred(early, early->deferred);
     }
-    pthread_mutex_unlock(&early->lock);
+    mutex_unlock(&early->lock);
     return len;
 }
 
@@ -297,6 +298,6 @@ void early_free(struct early *early)
         drop_deferred(early, early->deferred);
     if (early->stop_fd >= 0)
         close(early->stop_fd);
-    pthread_mutex_destroy(&early->lock);
+    mutex_destroy(&early->lock);
     free(early);
 }

@@ -1,5 +1,6 @@
 #include "fs/mount/session/saver.h"
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/session/saved_view.h"
 #include "proto/base/memory.h"
@@ -27,7 +28,7 @@ struct saver {
     bool has_saved;               /* The file is as this saver wrote it. */
     int error;                    /* Why the last write failed, or 0. */
 
-    pthread_mutex_t lock;  /* Protects the rest. */
+    struct mutex lock;     /* Protects the rest. */
     pthread_cond_t wake;   /* It uses CLOCK_MONOTONIC. */
     struct link_keys keys; /* The keys with which the view was loaded. */
     char *members;         /* HOST:PORT,…, or NULL while they are not known. */
@@ -41,7 +42,7 @@ struct saver *saver_new(struct mount *mount, const struct mount_options *options
 {
     struct saver *saver = mem_alloc(sizeof *saver);
     *saver = (struct saver){.mount = mount, .options = options, .file = file, .keys = options->keys};
-    pthread_mutex_init(&saver->lock, NULL);
+    mutex_init(&saver->lock, RANK_SAVER);
     condition_init(&saver->wake);
     return saver;
 }
@@ -80,7 +81,7 @@ static void save(struct saver *saver)
     const struct saved_owner owner = {&keys, saver->options->servers, members};
     const bool has_leader = saver->has_leader;
     saver->is_dirty = false;
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
     const uint64_t gaps = copy_view(saver, &records);
     const bool is_whole = !gaps || (gaps == saver->gaps && has_leader);
     saver->gaps = gaps;
@@ -92,7 +93,7 @@ static void save(struct saver *saver)
     view_bytes_free(&records);
     explicit_bzero(&keys, sizeof keys);
     free(members);
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->is_dirty |= !saver->has_saved && has_leader;
 }
 
@@ -102,9 +103,9 @@ static void confirm_date(struct saver *saver)
     saver->confirm_ms = clock_ms() + CONFIRM_EVERY_MS;
     if (!saver->has_saved || !saver->has_leader || saver->is_dirty)
         return;
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
     const bool is_confirmed = !saved_file_confirm(saver->file) && !saver->gaps;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->is_dirty |= !is_confirmed;
 }
 
@@ -114,7 +115,7 @@ static void remove_refused(struct saver *saver)
     struct link_keys keys = saver->keys;
     struct saved saved;
     saver->is_refused = saver->has_saved = false;
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
     if (!saved_file_read(saver->file, &(struct saved_owner){.keys = &keys, .servers = saver->options->servers},
                          &saved)) {
         const int error = saved_file_remove(saver->file);
@@ -123,7 +124,7 @@ static void remove_refused(struct saver *saver)
     }
     saved_clear(&saved);
     explicit_bzero(&keys, sizeof keys);
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
 }
 
 static bool owes_save(const struct saver *saver)
@@ -135,14 +136,14 @@ static void *run_saver(void *arg)
 {
     struct saver *saver = arg;
     pthread_setname_np(pthread_self(), "pact-saver");
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     while (!saver->stopping) {
         const uint64_t due_ms = owes_save(saver) ? saver->save_ms : saver->confirm_ms;
         const struct timespec until = clock_at_ms(due_ms);
         if (saver->is_refused)
             remove_refused(saver);
         else if (clock_ms() < due_ms)
-            pthread_cond_timedwait(&saver->wake, &saver->lock, &until);
+            mutex_wait(&saver->lock, &saver->wake, &until);
         else if (owes_save(saver))
             save(saver);
         else
@@ -151,7 +152,7 @@ static void *run_saver(void *arg)
     confirm_date(saver);
     if (owes_save(saver))
         save(saver);
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
     return NULL;
 }
 
@@ -160,7 +161,7 @@ static void *run_saver(void *arg)
 static void unlock_and_wake(struct saver *saver)
 {
     pthread_cond_signal(&saver->wake);
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
 }
 
 bool saver_start(struct saver *saver)
@@ -174,7 +175,7 @@ void saver_stop(struct saver *saver)
 {
     if (!saver || !saver->runs)
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->stopping = true;
     unlock_and_wake(saver);
     pthread_join(saver->thread, NULL);
@@ -184,12 +185,12 @@ void saver_free(struct saver *saver)
 {
     if (!saver)
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     if (saver->is_refused) /* A start that the replicas have refused has no thread. */
         remove_refused(saver);
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
     pthread_cond_destroy(&saver->wake);
-    pthread_mutex_destroy(&saver->lock);
+    mutex_destroy(&saver->lock);
     explicit_bzero(&saver->keys, sizeof saver->keys);
     free(saver->members);
     free(saver);
@@ -199,18 +200,18 @@ void saver_changes(struct saver *saver, const struct changes *changes)
 {
     if (!saver || !client_keeps_changed(saver->mount->client, changes))
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     if (!saver->is_dirty)
         pthread_cond_signal(&saver->wake);
     saver->is_dirty = true;
-    pthread_mutex_unlock(&saver->lock);
+    mutex_unlock(&saver->lock);
 }
 
 void saver_replaced(struct saver *saver)
 {
     if (!saver)
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->keys = *client_keys(saver->mount->client);
     saver->is_dirty = true;
     unlock_and_wake(saver);
@@ -220,7 +221,7 @@ void saver_state(struct saver *saver, enum client_state state)
 {
     if (!saver)
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->has_leader = state == CLIENT_CONNECTED;
     saver->had_leader |= saver->has_leader;
     unlock_and_wake(saver);
@@ -230,7 +231,7 @@ void saver_listed(struct saver *saver, const char *members)
 {
     if (!saver)
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->is_dirty |= !saver->members || strcmp(saver->members, members) != 0;
     free(saver->members);
     saver->members = mem_text(members);
@@ -241,7 +242,7 @@ void saver_rejected(struct saver *saver)
 {
     if (!saver)
         return;
-    pthread_mutex_lock(&saver->lock);
+    mutex_lock(&saver->lock);
     saver->is_refused = true;
     saver->is_dirty = saver->had_leader = false;
     unlock_and_wake(saver);

@@ -105,14 +105,14 @@ enum settling { SETTLING_DONE, SETTLING_OVERDUE, SETTLING_WAITS };
 static enum settling advance(struct versions *versions, uint64_t ticket)
 {
     struct delayed_request *request, *next;
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const uint64_t sent = finish_leaving(versions);
     const bool is_blocked = find_sync(versions, expiry_directory(versions->expiry));
     const enum settling state = sent >= ticket ? SETTLING_DONE : is_blocked ? SETTLING_OVERDUE : SETTLING_WAITS;
     if (state == SETTLING_OVERDUE)
         make_overdue(versions);
     struct delayed_request *due = take_due(versions, sent);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     DL_FOREACH_SAFE(due, request, next)
     {
         request->resume(request->req, request->ino);
@@ -125,9 +125,9 @@ void versions_settle(struct versions *versions)
 {
     if (!versions)
         return;
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const uint64_t ticket = versions->is_started ? last_ticket(versions) : 0;
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     if (!ticket)
         return;
     const uint64_t until_ms = clock_ms() + SETTLE_MS;
@@ -144,19 +144,19 @@ void versions_begin_sync(struct versions *versions, uint64_t directory)
 {
     struct directory_sync *sync = mem_new(sizeof *sync);
     sync->directory = directory;
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     DL_APPEND(versions->syncs, sync);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
 }
 
 void versions_end_sync(struct versions *versions, uint64_t directory)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct directory_sync *sync = find_sync(versions, directory);
     assert(sync);
     DL_DELETE(versions->syncs, sync);
     versions->delays_until_ms = clock_ms() + SETTLE_MS; /* The caller's next path must wait, even after a slow sync. */
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     free(sync);
 }
 
@@ -167,14 +167,14 @@ bool versions_are_overdue(const struct versions *versions)
 
 bool versions_delay(struct versions *versions, fuse_req_t req, fuse_ino_t ino, request_resumer *resume)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const bool delays = versions->overdue && clock_ms() < versions->delays_until_ms;
     if (delays) {
         struct delayed_request *request = mem_new(sizeof *request);
         *request = (struct delayed_request){.req = req, .ino = ino, .resume = resume, .ticket = versions->overdue};
         DL_APPEND(versions->delayed, request);
     }
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return delays;
 }
 

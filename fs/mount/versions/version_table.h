@@ -3,9 +3,9 @@
 #ifndef PACT_VERSION_TABLE_H
 #define PACT_VERSION_TABLE_H
 
-#include <pthread.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/versions/versions.h"
 #include "replica/state/principal.h"
 
@@ -42,7 +42,7 @@ struct versions {
     struct version_inodes inodes;
     struct version_store *store;
     struct expiry *expiry;
-    pthread_mutex_t lock;
+    struct mutex lock;
     struct version_entry **entries; /* Indexed like the records. */
     uint32_t *vacant;               /* The indexes of the free records below store.used. */
     size_t vacant_count;

@@ -33,7 +33,7 @@ struct versions *versions_new(struct mount *mount, struct version_inodes inodes)
     versions->inodes = inodes;
     versions->store = mount->handover->versions;
     versions->expiry = expiry_new(fuse_lowlevel_notify_inval_entry);
-    pthread_mutex_init(&versions->lock, NULL);
+    mutex_init(&versions->lock, RANK_VERSIONS);
     entries_restore(versions);
     return versions;
 }
@@ -42,9 +42,9 @@ bool versions_start(struct versions *versions)
 {
     if (!versions)
         return true;
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const bool started = versions->is_started = expiry_start(versions->expiry, versions->mount);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return started;
 }
 
@@ -55,7 +55,7 @@ void versions_free(struct versions *versions)
     versions_fail_delayed(versions);
     expiry_free(versions->expiry);
     entries_free(versions);
-    pthread_mutex_destroy(&versions->lock);
+    mutex_destroy(&versions->lock);
     free(versions);
 }
 
@@ -179,7 +179,7 @@ void versions_changed(struct versions *versions, const struct changes *changes)
     struct client_info info;
     client_info(versions->mount->client, &info);
     const struct state *state = client_lock(versions->mount->client);
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const bool all = !changes || (info.judged && changes_sight(versions, state, changes));
     if (!changes)
         memset(versions->places, 0, sizeof versions->places);
@@ -189,7 +189,7 @@ void versions_changed(struct versions *versions, const struct changes *changes)
     }
     for (size_t i = 0; !all && i < changes->count; i++)
         check_node(versions, state, changes->list[i].id);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     client_unlock(versions->mount->client);
 }
 
@@ -198,20 +198,20 @@ void versions_relinked(struct versions *versions, const uint64_t *ids, size_t co
     if (!versions)
         return;
     const struct state *state = client_lock(versions->mount->client);
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     for (size_t i = 0; i < count; i++)
         check_node(versions, state, ids[i]);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     client_unlock(versions->mount->client);
 }
 
 void versions_retire(struct versions *versions, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct version_entry *entry = entry_find(versions, ino);
     if (entry && entry->state == ENTRY_CACHED)
         retire(versions, entry);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
 }
 
 /* --- lookups --- */
@@ -229,7 +229,7 @@ static bool hand_out(struct versions *versions, struct version_entry *entry, str
         entry->record->lookups++;
         copy_version(entry, version);
     }
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return entry;
 }
 
@@ -272,7 +272,7 @@ bool versions_look_up(struct versions *versions, const struct node *name, struct
 {
     struct node_stat stat;
     version_stat(name, &stat);
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct version_entry *entry = find_leaving_link(versions, &stat);
     if (!entry)
         entry = find_cached(versions, name, &stat);
@@ -283,25 +283,25 @@ bool versions_note_name(struct versions *versions, const struct node *name)
 {
     struct node_stat stat;
     node_stat(name, &stat);
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const struct version_entry *entry = entries_of(versions, stat.id);
     while (entry && (entry->state != ENTRY_NAME || !has_name_of(entry, name)))
         entry = entry->next_of_node;
     if (!entry && versions->lists[ENTRY_NAME].size < NAMES_MAX)
         entry = entry_add(versions, ENTRY_NAME, &stat, node_name(name).at);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return entry;
 }
 
 bool versions_add_control(struct versions *versions, const struct node_stat *stat, struct version *version)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     return hand_out(versions, entry_add(versions, ENTRY_OLD, stat, ""), version);
 }
 
 bool versions_count(struct versions *versions, fuse_ino_t ino, struct version *version)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     return hand_out(versions, entry_find(versions, ino), version);
 }
 
@@ -319,7 +319,7 @@ static void forget_names(struct versions *versions, uint64_t id)
 
 void versions_forget(struct versions *versions, fuse_ino_t ino, uint64_t lookups)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct version_entry *entry = entry_find(versions, ino);
     if (!version_is(ino))
         forget_names(versions, ino);
@@ -327,41 +327,41 @@ void versions_forget(struct versions *versions, fuse_ino_t ino, uint64_t lookups
         entry->record->lookups -= lookups;
     else if (entry)
         entry_remove(versions, entry);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
 }
 
 /* --- reading --- */
 
 bool versions_get(struct versions *versions, fuse_ino_t ino, struct version *version)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const struct version_entry *entry = entry_find(versions, ino);
     if (entry)
         copy_version(entry, version);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return entry;
 }
 
 bool versions_data(struct versions *versions, fuse_ino_t ino, struct data **data)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct version_entry *entry = entry_find(versions, ino);
     const bool found = entry && entry->has_data;
     *data = found ? data_ref(entry->data) : NULL;
     if (found)
         entry_use_data(versions, entry);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return found;
 }
 
 int versions_xattrs(struct versions *versions, fuse_ino_t ino, struct node_stat *stat, struct xattrs *xattrs)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const struct version_entry *entry = entry_find(versions, ino);
     *xattrs = entry ? xattrs_copy(entry->xattrs.packed, entry->xattrs.acl) : (struct xattrs){0};
     if (entry)
         *stat = entry->record->stat;
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return entry ? ERR_OK : ERR_NO_NODE;
 }
 
@@ -369,11 +369,11 @@ int versions_xattrs(struct versions *versions, fuse_ino_t ino, struct node_stat 
 
 void versions_fix(struct versions *versions, fuse_ino_t ino)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const struct version_entry *entry = entry_find(versions, ino);
     if (entry)
         entry->record->is_fixed = true;
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
 }
 
 static int fill_fixed(struct versions *versions, const struct state *state, struct version_entry *entry,
@@ -415,27 +415,27 @@ static int fill_by_name(struct versions *versions, const struct state *state, st
 int versions_fill(struct versions *versions, fuse_ino_t ino, bool subscribed, uint64_t *wanted)
 {
     const struct state *state = client_lock(versions->mount->client);
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct version_entry *entry = entry_find(versions, ino);
     int code = entry ? ERR_OK : ERR_NO_NODE;
     if (entry && !entry->has_data)
         code = entry->record->is_fixed ? fill_fixed(versions, state, entry, wanted)
                                        : fill_by_name(versions, state, entry, subscribed, wanted);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     client_unlock(versions->mount->client);
     return code;
 }
 
 void versions_set_text(struct versions *versions, fuse_ino_t ino, struct data *text)
 {
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     struct version_entry *entry = entry_find(versions, ino);
     if (entry && !entry->record->is_fixed) {
         entry->record->stat.size = data_size(text);
         entry->record->is_fixed = true;
         entry_set_data(versions, entry, text);
     }
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
 }
 
 /* --- the versions of a node --- */
@@ -444,10 +444,10 @@ bool versions_exist(struct versions *versions, uint64_t id)
 {
     if (!versions)
         return false;
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     const struct version_entry *entry = entries_of(versions, id);
     const bool exist = entry && version_is(entry->record->ino);
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return exist;
 }
 
@@ -458,13 +458,13 @@ fuse_ino_t *versions_of(struct versions *versions, uint64_t id, bool cached, siz
     *count = 0;
     if (!versions)
         return NULL;
-    pthread_mutex_lock(&versions->lock);
+    mutex_lock(&versions->lock);
     for (const struct version_entry *entry = entries_of(versions, id); entry; entry = entry->next_of_node) {
         if (!version_is(entry->record->ino) || (entry->state == ENTRY_CACHED) != cached)
             continue;
         inos = mem_reserve(inos, &capacity, *count + 1, sizeof *inos);
         inos[(*count)++] = entry->record->ino;
     }
-    pthread_mutex_unlock(&versions->lock);
+    mutex_unlock(&versions->lock);
     return inos;
 }

@@ -1,5 +1,5 @@
 /* members_rule.h - the rule by which a replica finds its ensemble. It maps what the disk knows, what the command line
- * says and what the peers answer to one step. The table is in members_rule.c, and in replica/DETAILS.md.
+ * says and what the peers answer to one step. The table is in members_rule.c.
  * members_start.c collects the facts and takes the step, at the start and then at every tick. */
 #ifndef PACT_MEMBERS_RULE_H
 #define PACT_MEMBERS_RULE_H

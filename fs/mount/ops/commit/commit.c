@@ -92,13 +92,13 @@ static struct committer look_at_handle(struct handle *handle)
 {
     if (!handle)
         return (struct committer){0};
-    pthread_mutex_lock(&handle->lock);
+    mutex_lock(&handle->lock);
     if (handle->origin && origin_is_moot(handle->mount, handle->origin))
         handle_end_origin(handle);
     const struct committer committer = {handle->origin != NULL,
                                         handle_lost(handle) || fence_holds(handle->mount, handle->mode.opener, 0),
                                         handle->control == CONTROL_NONE ? handle->voider : 0};
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     return committer;
 }
 
@@ -272,7 +272,7 @@ bool commit_resumed(struct handle *handle)
 static void await_through(struct handle *handle, struct call *call)
 {
     call->handle = handle;
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     commits_await(call);
 }
 

@@ -79,9 +79,9 @@ static void end_commit(struct first_commit *first, int code, bool settled)
     if (first->created && code == ERR_OK)
         announce_created(first);
     if (settled) {
-        pthread_mutex_lock(&call->handle->lock);
+        mutex_lock(&call->handle->lock);
         handle_end_origin(call->handle);
-        pthread_mutex_unlock(&call->handle->lock);
+        mutex_unlock(&call->handle->lock);
     }
     commit_ops_free(&first->owner);
     free(first);
@@ -137,10 +137,10 @@ static void take_file(struct first_commit *first, const struct node_stat *file, 
     int code = made ? ERR_OK : access_allowed_for(opener, file, access_of_flags(first->origin->flags));
     if (code == ERR_OK && opener->uid != 0 && written_without_set_id(file->mode) != file->mode)
         code = ERR_NOT_PERMITTED;
-    pthread_mutex_lock(&handle->lock);
+    mutex_lock(&handle->lock);
     if (code == ERR_OK && !handle_move(handle, file->id))
         code = ERR_BUSY;
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     if (code != ERR_OK) {
         fail_reopen(first, code);
         return;

@@ -50,7 +50,7 @@ static void end_writing(struct handle *handle, fuse_req_t req)
     call->handle = handle;
     call->author = handle->author;
     call->arg = req;
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     if (mount_stat(mount, handle->id, &stat) != ERR_OK || !stat.unborn_of ||
         stat.unborn_of != atomic_load(&mount->own_session)) {
         finish_abandon(call, NULL);
@@ -189,7 +189,7 @@ static void finish_flush(struct call *call, const struct result *result)
         close_report(handle);
     const int code = written_flushed(files_lock(call->mount), handle->descriptor, &work.fate);
     files_unlock(call->mount);
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     work.code = code || !call->unlock.id ? code : result->code;
     if (!begin_page_work(work))
         locks_flush(handle, work.lock_owner, call->req, work.code);
@@ -219,7 +219,7 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         answer_question(handle, question, &flush, tid);
     if (flush.awaits_release)
         files_set_closing(mount, handle->file, true);
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     commits_await(call);
 }
 
@@ -257,6 +257,6 @@ void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     call->handle = handle;
     call->pages = written_release(files_lock(call->mount), handle->descriptor,
                                   handle_is_marked(handle, HANDOVER_LOCKED), &call->waiter);
-    pthread_mutex_unlock(&handle->lock);
+    mutex_unlock(&handle->lock);
     commits_await(call);
 }

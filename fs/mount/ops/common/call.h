@@ -19,7 +19,7 @@ struct call {
     void (*finish)(struct call *call, const struct result *result);
     /* Unless it is NULL, this gets the result's znode if the request succeeds after the call has timed out. */
     void (*late)(struct mount *mount, uint64_t id);
-    void (*again)(struct call *call); /* Continues the call once what it waited for is there (hold.h). */
+    void (*again)(struct call *call); /* Continues the call once what it waited for is there (subscribe.h). */
     uint64_t awaited;                 /* The znode that it waits for, or 0. */
     bool interruptible;               /* a signal withdraws the request as long as it is unsent */
 

@@ -1,6 +1,6 @@
-/* hold.h - a mount receives only the parts of the tree that are used on it. A call that needs a missing part waits for
- * it without occupying a thread, a lock, or the gate of cache.h. After NO_LEADER_GRACE_MS without a replica the call
- * gets ETIMEDOUT, never ENOENT or an empty list. Ghosts never wait. */
+/* subscribe.h - a mount receives only the parts of the tree that are used on it. A call that needs a missing part waits
+ * for it without occupying a thread, a lock, or the gate of cache.h. After NO_LEADER_GRACE_MS without a replica the
+ * call gets ETIMEDOUT, never ENOENT or an empty list. Ghosts never wait. */
 #ifndef PACT_SUBSCRIBE_H
 #define PACT_SUBSCRIBE_H
 

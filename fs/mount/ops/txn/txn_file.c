@@ -6,6 +6,7 @@
 #include <string.h>
 #include <uthash.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/ops/common/access.h"
@@ -45,7 +46,7 @@ struct txn_file {
 static const struct fuse_lowlevel_ops *others;
 
 /* A process serves one mount. No other lock is taken under this one. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct mutex lock = {PTHREAD_MUTEX_INITIALIZER, RANK_TXN_FILES};
 static struct txn_file *files;
 static size_t text_bytes; /* The sum of `len`, which includes the texts that are being committed. */
 
@@ -142,7 +143,7 @@ static void reply_result(fuse_req_t req, struct txn_file *file, uint64_t offset,
                  len = (size_t)number_min(size, file->len - from);
     char *piece = len ? mem_copy(file->text + from, len) : NULL;
     const int code = len ? ERR_OK : file->code;
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     if (code != ERR_OK)
         reply_code(req, code);
     else
@@ -159,13 +160,13 @@ static bool is_txn(fuse_ino_t ino)
 
 static void forget_txn(uint64_t fh)
 {
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     struct txn_file *file = find_txn(fh);
     if (file) {
         enter_state(file, TXN_COLLECTS, ERR_OK, NULL);
         HASH_DEL(files, file);
     }
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     free(file);
 }
 
@@ -181,12 +182,12 @@ static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         code = ERR_INVALID;
     fi->fh = TXN_FH | request_unique();
     fi->direct_io = 1;
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     if (HASH_COUNT(files) >= LIMIT_HANDLES)
         code = ERR_TOO_MANY;
     if (code == ERR_OK)
         (void)add_txn(req, fi->fh);
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     if (code != ERR_OK)
         reply_code(req, code);
     else if (fuse_reply_open(req, fi))
@@ -202,7 +203,7 @@ static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len
     }
     const pid_t writer = process_of(fuse_req_ctx(req)->pid);
     int code = fence_check(req);
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     struct txn_file *file = txn_of(req, fi->fh);
     if (code == ERR_OK)
         code = may_use(req, file, true);
@@ -213,7 +214,7 @@ static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len
     else
         refuse_input(file, 0, code, NULL);
     file->writer = writer;
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     reply_written(req, code, len);
 }
 
@@ -221,7 +222,7 @@ static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len
 static void finish_txn(fuse_req_t req, void *arg, int code, char *result)
 {
     struct txn_file *file = arg;
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     assert(file->state == TXN_RUNS);
     enter_state(file, TXN_ANSWERS, code, result);
     reply_result(req, file, file->base, file->read_bytes);
@@ -235,7 +236,7 @@ static void commit_text(fuse_req_t req, struct txn_file *file, uint64_t director
     file->text = NULL;
     file->state = TXN_RUNS;
     file->read_bytes = read_bytes;
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     txn_run(req, directory, text, len, finish_txn, file);
 }
 
@@ -245,11 +246,11 @@ static void read_txn(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, 
         others->read(req, ino, size, offset, fi);
         return;
     }
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     struct txn_file *file = txn_of(req, fi->fh);
     const int code = fi->lock_owner ? may_use(req, file, false) : ERR_INVALID; /* All descriptors share the pages. */
     if (code != ERR_OK) {
-        pthread_mutex_unlock(&lock);
+        mutex_unlock(&lock);
         reply_code(req, code);
         return;
     }
@@ -271,14 +272,14 @@ static void flush_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         return;
     }
     const pid_t tid = fuse_req_ctx(req)->pid, pid = process_of(tid);
-    pthread_mutex_lock(&lock);
+    mutex_lock(&lock);
     struct txn_file *file = find_txn(fi->fh);
     const bool has_written = file && file->state == TXN_COLLECTS && file->len && file->writer == pid;
-    pthread_mutex_unlock(&lock);
+    mutex_unlock(&lock);
     if (has_written && inquire_killed(mount_of(req)->fdtables, pid, tid) == ANSWER_YES) {
-        pthread_mutex_lock(&lock);
+        mutex_lock(&lock);
         refuse_input(file, 0, ERR_ROLLED_BACK, "the writer was killed");
-        pthread_mutex_unlock(&lock);
+        mutex_unlock(&lock);
     }
     reply_code(req, ERR_OK);
 }

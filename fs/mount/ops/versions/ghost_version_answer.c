@@ -39,11 +39,11 @@ static void reply_shown(struct mount *mount, fuse_req_t req, const char *name)
     struct ghost_thread *thread = ghosts_thread(mount->ghosts, req);
     struct fuse_entry_param entry = {0};
     struct version version;
-    pthread_mutex_lock(&thread->lock);
+    mutex_lock(&thread->lock);
     const struct ghost_change *touch = thread->change;
     const bool removes = touch && touch->kind == GHOST_DELETE;
     entry.ino = touch && !strcmp(name, touch->name) ? touch->id : 0;
-    pthread_mutex_unlock(&thread->lock);
+    mutex_unlock(&thread->lock);
     if (!versions_count(mount->versions, entry.ino, &version)) {
         fuse_reply_err(req, ENOENT);
         return;

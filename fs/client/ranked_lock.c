@@ -1,0 +1,115 @@
+#include "fs/client/ranked_lock.h"
+
+#include <assert.h>
+#include <stdint.h>
+#include <stdio.h>
+
+_Static_assert(RANKS <= 64, "each rank is a bit of held_ranks");
+static _Thread_local uint64_t held_ranks;
+
+static const char *const names[RANKS] = {"a wait for a replica",
+#define X(name, protects) "RANK_" #name,
+                                         LOCK_RANKS(X)
+#undef X
+};
+
+static void assert_before(enum lock_rank rank)
+{
+    const uint64_t later_ranks = held_ranks >> rank;
+    if (later_ranks != 0)
+        fprintf(stderr, "%s is not allowed under %s\n", names[rank], names[63 - __builtin_clzll(held_ranks)]);
+    assert(later_ranks == 0);
+}
+
+void rank_acquire(enum lock_rank rank)
+{
+    assert(rank != RANK_NONE);
+    assert_before(rank);
+    held_ranks |= UINT64_C(1) << rank;
+}
+
+void rank_release(enum lock_rank rank)
+{
+    assert(held_ranks & UINT64_C(1) << rank);
+    held_ranks &= ~(UINT64_C(1) << rank);
+}
+
+void rank_assert_none(void)
+{
+    assert_before(RANK_NONE);
+}
+
+/* --- mutexes --- */
+
+void mutex_init(struct mutex *mutex, enum lock_rank rank)
+{
+    pthread_mutex_init(&mutex->raw, NULL);
+    mutex->rank = rank;
+}
+
+void mutex_destroy(struct mutex *mutex)
+{
+    pthread_mutex_destroy(&mutex->raw);
+}
+
+void mutex_lock(struct mutex *mutex)
+{
+    if (PACT_CHECKS)
+        rank_acquire(mutex->rank);
+    pthread_mutex_lock(&mutex->raw);
+}
+
+void mutex_unlock(struct mutex *mutex)
+{
+    if (PACT_CHECKS)
+        rank_release(mutex->rank);
+    pthread_mutex_unlock(&mutex->raw);
+}
+
+int mutex_wait(struct mutex *mutex, pthread_cond_t *condition, const struct timespec *until)
+{
+    if (PACT_CHECKS) {
+        rank_release(mutex->rank);
+        rank_acquire(mutex->rank);
+    }
+    return until != NULL ? pthread_cond_clockwait(condition, &mutex->raw, CLOCK_MONOTONIC, until)
+                         : pthread_cond_wait(condition, &mutex->raw);
+}
+
+/* --- locks for many readers --- */
+
+void rwlock_init(struct rwlock *lock, enum lock_rank rank)
+{
+    pthread_rwlockattr_t attributes;
+    pthread_rwlockattr_init(&attributes);
+    pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
+    pthread_rwlock_init(&lock->raw, &attributes);
+    pthread_rwlockattr_destroy(&attributes);
+    lock->rank = rank;
+}
+
+void rwlock_destroy(struct rwlock *lock)
+{
+    pthread_rwlock_destroy(&lock->raw);
+}
+
+void rwlock_read(struct rwlock *lock)
+{
+    if (PACT_CHECKS)
+        rank_acquire(lock->rank);
+    pthread_rwlock_rdlock(&lock->raw);
+}
+
+void rwlock_write(struct rwlock *lock)
+{
+    if (PACT_CHECKS)
+        rank_acquire(lock->rank);
+    pthread_rwlock_wrlock(&lock->raw);
+}
+
+void rwlock_unlock(struct rwlock *lock)
+{
+    if (PACT_CHECKS)
+        rank_release(lock->rank);
+    pthread_rwlock_unlock(&lock->raw);
+}
