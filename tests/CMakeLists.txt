@@ -11,7 +11,7 @@
 #   default  what tests/run runs without an option; mount/labels.cmake lists the mount tests among them
 #   timed    the tests with a check that measures time, which tests/run --all runs one at a time
 #   fast     the main paths, for tests/run --fast; the target `fast` builds what they need
-#   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus/NAME, and seeds_*.c make some
+#   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus, and seeds_*.c make some
 set(sanitizer_environment
     "ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:strict_string_checks=1:detect_stack_use_after_return=0"
     "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1"

@@ -20,3 +20,9 @@ def usable_folders():
 
 def folder_of(path):
     return path.rpartition('/')[0]
+
+
+def product_sources():
+    """Returns the text of each C file and header of the product, by its path."""
+    return {str(path.relative_to(ROOT)): path.read_text()
+            for top in ('proto', 'replica', 'fs') for path in (ROOT / top).rglob('*.[ch]')}

@@ -7,15 +7,22 @@ give the reasons for that order. The test first shows that it finds planted viol
 import re
 import sys
 
-from libraries import ROOT, folder_of, usable_folders
+from libraries import folder_of, product_sources, usable_folders
 
 # These headers have only plain structs, so a folder may include them without linking the codec.
 PLAIN_HEADERS = {'proto/request.h', 'proto/query.h', 'proto/message.h'}
-# pactfs links a whole replica, but may only start it.
-SERVER_FOLDERS = ('replica/runtime', 'replica/store', 'replica/zab', 'replica/zk')
-EMBEDDED = 'replica/runtime/embedded.h'
-# pactctl converts names and ACL lists as the ZooKeeper port does.
-CONVERSIONS = 'replica/zk/convert/'
+# fs/ may use only these folders and headers of replica/. proto/ may use none.
+SHARED_WITH_FS = {
+    'replica/state': 'A client keeps its copy of the tree in the same structures as a replica.',
+    'replica/state/base': 'That tree is made of these value types, such as the content of a file.',
+    'replica/state/access': 'A mount predicts what its key may do, so that a buffered write is refused at the open.',
+    'replica/state/apply': 'A client checks and splits its requests, and a full copy applies the log.',
+    'replica/state/load': 'A full copy begins with a snapshot.',
+    'replica/view': 'A client reads the records and the answers that this folder writes.',
+    'replica/backup': 'pactctl writes the backups that a replica restores.',
+    'replica/zk/convert': 'pactctl converts names and ACL lists as the ZooKeeper port does.',
+    'replica/runtime/embedded.h': 'pactfs can start a replica in its own process.',
+}
 # Pure folders include only system headers for types and memory.
 PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/learner', 'fs/mount/written')
 PURE_HEADERS = set('assert.h endian.h errno.h inttypes.h limits.h stdarg.h stdatomic.h stdbool.h stddef.h stdint.h stdio.h '
@@ -26,8 +33,9 @@ USABLE = usable_folders()
 def may_include(path, header):
     if header.endswith('.pb-c.h'):
         return path.startswith('proto/codec')
-    if path.startswith('fs/') and header.startswith(SERVER_FOLDERS) and not header.startswith((EMBEDDED, CONVERSIONS)):
-        return False
+    if header.startswith('replica/') and not path.startswith('replica/'):
+        if path.startswith('proto/') or SHARED_WITH_FS.keys().isdisjoint({header, folder_of(header)}):
+            return False
     if header in PLAIN_HEADERS and not path.startswith(('proto/base/', 'replica/zab/')):
         return True
     if header == 'proto/zab_message.h' and folder_of(path) == 'replica/zab':
@@ -62,14 +70,15 @@ PLANTED = [
     {'fs/mount/ops/open.c': '#include "pact.pb-c.h"'},
     {'replica/store/log.c': '#include "replica/state/state.h"'},
     {'proto/base/limits.h': '#include "proto/request.h"'},
+    {'proto/peer.h': '#include "replica/zab/zab.h"'},
+    {'fs/pactfs/main.c': '#include "replica/state/credential/table.h"'},
     {'fs/new/a.c': ''},
 ]
 for planted in PLANTED:
     assert len(list(violations(planted))) == 1, f'a planted violation was not found: {planted}'
 assert not list(violations({'replica/state/tree.c': '#include "proto/base/errors.h"\n#include <string.h>'}))
 
-product = {str(path.relative_to(ROOT)): path.read_text()
-           for top in ('proto', 'replica', 'fs') for path in (ROOT / top).rglob('*.[ch]')}
+product = product_sources()
 found = list(violations(product))
 if found:
     sys.exit('\n'.join(found))
