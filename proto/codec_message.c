@@ -34,6 +34,7 @@ static Pact__Attach *pack_attach(struct arena *arena, const struct message_attac
     to->knows_withheld = from->knows_withheld;
     to->knows_principal = from->knows_principal;
     to->bodies_from = from->bodies_from;
+    to->begins_thin = from->begins_thin;
     to->knows_content = from->knows_content;
     return to;
 }
@@ -322,6 +323,7 @@ static bool unpack_attach(const Pact__Attach *from, struct message_attach *to)
     to->knows_withheld = from->knows_withheld;
     to->knows_principal = from->knows_principal;
     to->bodies_from = from->bodies_from;
+    to->begins_thin = from->begins_thin;
     to->knows_content = from->knows_content;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) &&
            unpack_fixed(from->nonce, to->nonce, sizeof to->nonce) &&

@@ -81,8 +81,9 @@ struct message_attach {
     bool knows_content;   /* its view can have a large file without the content, and asks for it by SUBSCRIBE_CONTENT */
     /* The client keeps the body of each draft whose request has at least this number, for VIEW_DRAFTED. 0: of none. */
     uint64_t bodies_from;
-    bool view;  /* The client wants only the changes that it subscribes to. */
-    bool reads; /* No replica has a leader, and the client accepts a read-only view. */
+    bool begins_thin; /* The session is at risk, so both ends call link_begin_thin. */
+    bool view;        /* The client wants only the changes that it subscribes to. */
+    bool reads;       /* No replica has a leader, and the client accepts a read-only view. */
     /* Unless both are 0, an observer gets the tree as it was at that moment (struct moment). A replica that does not
      * know these fields sends the current tree. */
     uint64_t past_zxid;

@@ -158,6 +158,26 @@ static bool serves_badly(struct client *client, uint64_t now_ms)
            (service == LEARNER_ANSWERS_LATE && now_ms - client->bulk_ms >= CLIENT_SILENCE_MS);
 }
 
+/* A heartbeat cannot overtake what the connection holds already, which is too much if the link is new or has just
+ * become thin. Only a new connection gets past that data, even to the same server. */
+static bool is_clogged(struct client *client)
+{
+    const struct link_load load = link_load(dial_link(client->dial));
+    const uint64_t bytes = load.received_bytes + load.delivered_bytes + client->small_bytes;
+    if (!client->up || !learner_is_at_risk(client->learner))
+        client->safe_bytes = bytes;
+    return learner_is_starved(client->learner) && (bytes > client->safe_bytes || load.carrier_ms >= LIMIT_SLOW_MS);
+}
+
+/* A request does not time out while a thin link is still carrying it. */
+static void note_delivery(struct client *client)
+{
+    const struct link_load load = link_load(dial_link(client->dial));
+    if (load.delivered_bytes > client->delivered_bytes && load.delay_ms >= THIN_QUEUE_MS)
+        learner_note_long_step(client->learner);
+    client->delivered_bytes = load.delivered_bytes;
+}
+
 /* Returns how long a link may take to come up. That needs three round trips, so a far server looks like one that hangs.
  * Every second pass over the servers therefore waits long, unless a server refuses the connection. */
 static uint64_t patience_ms(const struct client *client)
@@ -179,24 +199,26 @@ static void note_link_up(struct client *client, uint64_t now_ms)
     client->trip_ms = number_min(client->up ? client->trip_ms : UINT64_MAX, link_trip_ms(dial_link(client->dial)));
 }
 
-/* With the mutex held, after the link has run. True: there are other servers, and this one is to be left for them. */
+/* With the mutex held, after the link has run. Returns whether to hang up, and dial the next server. */
 static bool is_to_be_left(struct client *client, uint64_t now_ms)
 {
     const bool several = client->servers.count > 1, up = link_state(dial_link(client->dial)) == LINK_UP;
     bool leave = client->up && !up;
     if (up) {
         note_link_up(client, now_ms);
+        note_delivery(client);
     } else if (now_ms - client->dialed_ms >= patience_ms(client) && !client_members_vouch(client)) {
         client->missed_dials++;
         leave = true;
     }
-    if (several && up && (is_silent(client, now_ms) || serves_badly(client, now_ms))) {
+    const bool clogged = up && is_clogged(client);
+    if (clogged || (several && up && (is_silent(client, now_ms) || serves_badly(client, now_ms)))) {
         dial_down(client, ERR_UNREACHABLE);
         leave = true;
     }
     client->up = up;
     client->watched_ms = now_ms;
-    return several && leave;
+    return clogged || (several && leave);
 }
 
 /* Leaves a server that has no leader for a member that has one, or a far server for a near one. */

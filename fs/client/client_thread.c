@@ -32,6 +32,8 @@ static void send_message(struct client *client, const struct message *message, b
     int code = encode_message(message, &client->encoded);
     assert(code == ERR_OK); /* requests were measured when they were encoded */
     struct link *link = dial_link(client->dial);
+    if (message->kind == MESSAGE_ATTACH && message->attach.begins_thin)
+        link_begin_thin(link);
     if (urgent)
         link_send_urgent(link, client->encoded.at, client->encoded.len, now_ms);
     else if (more)

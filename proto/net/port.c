@@ -375,6 +375,11 @@ uint64_t peer_key(const struct peer *peer)
     return link_key(peer->link);
 }
 
+void peer_begin_thin(struct peer *peer)
+{
+    link_begin_thin(peer->link);
+}
+
 size_t peer_queued_bytes(const struct peer *peer)
 {
     return link_queued_bytes(peer->link);

@@ -46,6 +46,7 @@ int peer_send(struct peer *peer, const void *message, size_t len, uint64_t now_m
 int peer_send_urgent(struct peer *peer, const void *message, size_t len, uint64_t now_ms);
 uint64_t peer_key(const struct peer *peer);                       /* as link_key */
 void peer_address(const struct peer *peer, char *to, size_t cap); /* as sp_route_address */
+void peer_begin_thin(struct peer *peer);                          /* As link_begin_thin. */
 size_t peer_queued_bytes(const struct peer *peer);
 /* Closes once what is queued has been acknowledged, or after LINK_SILENCE_MS; nothing more is heard from the peer.
  * down() follows from port_run, with ERR_OK if nothing went wrong. */

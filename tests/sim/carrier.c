@@ -13,6 +13,7 @@
 WRAP(link_send);
 WRAP(link_send_urgent);
 WRAP(link_load);
+WRAP(link_begin_thin);
 WRAP(link_queued_bytes);
 WRAP(link_state);
 
@@ -190,6 +191,13 @@ struct link_load carrier_load(const struct cluster *cluster, unsigned end, unsig
     if (link && !is_open(&cluster->carriers->at[end][other]))
         load.delay_ms = load.carrier_ms = 0;
     return load;
+}
+
+void carrier_begin_thin(const struct cluster *cluster, unsigned end, unsigned other)
+{
+    struct link *link = carrier_link(cluster, end, other);
+    if (link)
+        __real_link_begin_thin(link);
 }
 
 size_t carrier_queued_bytes(const struct cluster *cluster, unsigned end, unsigned other)

@@ -18,4 +18,6 @@ struct link *carrier_link(const struct cluster *cluster, unsigned end, unsigned 
 struct link_load carrier_load(const struct cluster *cluster, unsigned end, unsigned other);
 size_t carrier_queued_bytes(const struct cluster *cluster, unsigned end, unsigned other);
 
+void carrier_begin_thin(const struct cluster *cluster, unsigned end, unsigned other); /* As link_begin_thin. */
+
 #endif

@@ -19,6 +19,7 @@ WRAP(link_state);
 WRAP(link_received);
 WRAP(link_trip_ms);
 WRAP(link_load);
+WRAP(link_begin_thin);
 WRAP(link_queued_bytes);
 
 enum { REDIAL_MS = 100 };
@@ -169,6 +170,11 @@ uint64_t __wrap_link_received(const struct link *link)
 size_t __wrap_link_queued_bytes(const struct link *link)
 {
     return carrier_queued_bytes(link->mount->cluster, link->mount->process.end, link->server);
+}
+
+void __wrap_link_begin_thin(struct link *link)
+{
+    carrier_begin_thin(link->mount->cluster, link->mount->process.end, link->server);
 }
 
 struct link_load __wrap_link_load(const struct link *link)

@@ -144,6 +144,12 @@ int peer_send_urgent(struct peer *peer, const void *message, size_t len, uint64_
     return ERR_OK;
 }
 
+void peer_begin_thin(struct peer *peer)
+{
+    const struct server *server = peer->port->server;
+    carrier_begin_thin(server->cluster, server->index, SERVERS_MAX + peer->mount);
+}
+
 /* A replica that finds the queue full goes on when the acknowledgement comes. */
 size_t peer_queued_bytes(const struct peer *peer)
 {

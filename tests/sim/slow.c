@@ -14,6 +14,7 @@ enum {
     BOUND_MS = DEFAULT_OP_TIMEOUT_MS,
     SETTLE_MS = 15000,
     STALE_STEPS = 10,
+    LEAST_RATE = 2000,   /* These bytes a second carry the heartbeats and the small writes. */
     ENOUGH_RATE = 50000, /* These bytes a second are well above what the programs write. */
 };
 
@@ -220,10 +221,15 @@ static void play_thin_mount(struct scene *scene)
 {
     struct cluster *cluster = scene->cluster;
     struct mount *mount = cluster->mounts[pick(cluster, cluster->mount_count)];
-    const uint64_t rate = pick_scale(cluster, 16000, 64000);
+    const uint64_t rate = pick_scale(cluster, LEAST_RATE, 64000);
     scene->far_mounts = 1u << mount->index;
+    struct mount *writer = chance(cluster, 600) ? mount : cluster->mounts[pick(cluster, cluster->mount_count)];
+    if (chance(cluster, 500)) { /* The link has then been measured as fast. */
+        write_bulk(scene, writer, LIMIT_DATA_BYTES / 2);
+        play(scene, 1000);
+    }
     narrow_links(cluster, mount->process.end, rate);
-    write_bulk(scene, mount, pick_between(cluster, 5, 15) * rate);
+    write_bulk(scene, writer, pick_between(cluster, 80000, 80000 + 14 * rate));
     play(scene, 25000);
 }
 

@@ -412,6 +412,7 @@ static void sample_attach(struct sample *sample, struct message_attach *to)
     to->knows_withheld = coin(sample);
     to->knows_principal = coin(sample);
     to->release = sample_bytes(sample, LIMIT_RELEASE_BYTES);
+    to->begins_thin = coin(sample);
     to->bodies_from = small(sample);
     to->knows_content = coin(sample);
     to->reads = coin(sample);

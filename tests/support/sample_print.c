@@ -351,6 +351,7 @@ static void print_attach(FILE *to, const struct message_attach *from)
     PRINT(knows_principal);
     PRINT_BYTES(release);
     PRINT(bodies_from);
+    PRINT(begins_thin);
     PRINT(knows_content);
     PRINT(reads);
     PRINT(state_version_min);

@@ -85,6 +85,7 @@ void learner_up(struct learner *learner, uint64_t now_ms, const uint8_t *nonce, 
     attach->host = (struct bytes){learner->host, learner->host_len};
     attach->release = bytes_of_text(PACT_VERSION);
     attach->pid = learner->pid;
+    attach->begins_thin = learner_is_at_risk(learner);
     if (learner->previous.session != 0)
         learner_previous_ask(learner, attach);
     /* The answer to a later heartbeat could wait behind the tree, because the new link's rate is not known yet. */

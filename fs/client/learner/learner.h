@@ -166,6 +166,8 @@ enum learner_service {
 enum learner_service learner_service(const struct learner *learner);
 /* Returns whether a quarter of the session's time has passed without a renewal. */
 bool learner_is_at_risk(const struct learner *learner);
+/* Returns whether half of that time has passed, and the answers on this link are late. */
+bool learner_is_starved(const struct learner *learner);
 /* What learner_submit would say now, but for TOO_MANY. */
 int learner_writable(const struct learner *learner);
 

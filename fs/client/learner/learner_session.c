@@ -150,6 +150,12 @@ bool learner_is_at_risk(const struct learner *learner)
     return learner->session != 0 && learner->now_ms >= learner->renewed_ms + learner->timeout_ms / 4;
 }
 
+bool learner_is_starved(const struct learner *learner)
+{
+    return learner->session != 0 && learner_beats(learner) && learner->late_ms >= LEARNER_ANSWER_MS &&
+           learner->now_ms >= learner->renewed_ms + learner->timeout_ms / 2;
+}
+
 enum learner_service learner_service(const struct learner *learner)
 {
     if (!learner_beats(learner) || learner->closing || (learner->phase == ATTACHED && !learner->ready))

@@ -115,6 +115,11 @@ struct link_load link_load(const struct link *link)
                               number_min(ordinary->empty_ms, urgent->empty_ms)};
 }
 
+void link_begin_thin(struct link *link)
+{
+    window_make_thin(&link->outbox.lanes[0].window);
+}
+
 void link_set_patience(struct link *link, uint64_t patience_ms)
 {
     link->patience_ms = patience_ms;

@@ -152,6 +152,9 @@ struct link_load {
     uint64_t empty_ms; /* The shortest round trip since the link came up; UINT32_MAX: none is known. */
 };
 struct link_load link_load(const struct link *link);
+/* Sends only a little until the rate is known, so that heartbeats pass on any link. That costs a fast link three round
+ * trips. */
+void link_begin_thin(struct link *link);
 /* Lets the other end be silent for so much longer than LINK_SILENCE_MS. */
 void link_set_patience(struct link *link, uint64_t patience_ms);
 

@@ -72,6 +72,12 @@ static bool wants_more_pieces(const struct window *window)
 
 /* --- thin links --- */
 
+void window_make_thin(struct window *window)
+{
+    window->thin_bytes = THIN_LEAST_BYTES;
+    window->piece_bytes = THIN_PIECE_BYTES;
+}
+
 /* Returns `measured` if that is less than what was tried. Otherwise a small flight says nothing against `before`. */
 static size_t adjusted(size_t before, uint64_t measured, uint64_t tried)
 {

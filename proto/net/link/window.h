@@ -44,6 +44,9 @@ void window_init(struct window *window, size_t most_bytes);
 /* Forgets all pieces and measurements, and frees the window's memory. The window keeps its budget, and stays thin. */
 void window_clear(struct window *window);
 
+/* Shrinks the window to its least size, from which it grows with the measured rate. */
+void window_make_thin(struct window *window);
+
 /* Returns whether a piece of so many bytes may be sent now. */
 bool window_admits(const struct window *window, size_t len);
 /* Adds a piece that the window admits. */

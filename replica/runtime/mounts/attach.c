@@ -233,6 +233,8 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
         attachment_refuse(replica, attachment, ERR_INVALID, "attached twice");
         return;
     }
+    if (attach->begins_thin && attachment->peer)
+        peer_begin_thin(attachment->peer);
     if (replica_is_alone(replica, clock_ms())) { /* Otherwise the mount waits here for the next leader. */
         const uint64_t session = proven_session(replica, attach);
         if (attach_asks_stale(attach))

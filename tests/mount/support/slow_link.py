@@ -34,7 +34,7 @@ def carry(source, sink, passes, rate):
     under_way = queue.Queue(UNDER_WAY)
     threading.Thread(target=deliver, args=(under_way, sink, passes), daemon=True).start()
     with contextlib.suppress(OSError):
-        while piece := source.recv(PIECE):
+        while piece := source.recv(min(PIECE, rate // 10)):
             under_way.put((time.monotonic() + DELAY_S, piece))
             time.sleep(len(piece) / rate)
     under_way.put(None)
