@@ -169,13 +169,16 @@ static bool is_clogged(struct client *client)
     return learner_is_starved(client->learner) && (bytes > client->safe_bytes || load.carrier_ms >= LIMIT_SLOW_MS);
 }
 
-/* A request does not time out while a thin link is still carrying it. */
-static void note_delivery(struct client *client)
+/* No call times out while a thin link is still carrying a message that the call may wait for. */
+static void note_delivery(struct client *client, uint64_t now_ms)
 {
     const struct link_load load = link_load(dial_link(client->dial));
-    if (load.delivered_bytes > client->delivered_bytes && load.delay_ms >= THIN_QUEUE_MS)
+    if ((load.delivered_bytes > client->load.delivered_bytes && load.delay_ms >= THIN_QUEUE_MS) ||
+        (load.received_bytes > client->load.received_bytes && load.arriving_ms >= THIN_QUEUE_MS)) {
         learner_note_long_step(client->learner);
-    client->delivered_bytes = load.delivered_bytes;
+        subscribe_waits_prolong(client->view.waits, now_ms + client->op_timeout_ms);
+    }
+    client->load = load;
 }
 
 /* Returns how long a link may take to come up. That needs three round trips, so a far server looks like one that hangs.
@@ -206,7 +209,7 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
     bool leave = client->up && !up;
     if (up) {
         note_link_up(client, now_ms);
-        note_delivery(client);
+        note_delivery(client, now_ms);
     } else if (now_ms - client->dialed_ms >= patience_ms(client) && !client_members_vouch(client)) {
         client->missed_dials++;
         leave = true;

@@ -82,7 +82,7 @@ struct client {
     bool up;                      /* the link, as last seen */
     uint64_t watched_ms;          /* when that was */
     uint64_t received, silent_ms; /* of the link that is up: genuine frames; own running time since the last */
-    uint64_t delivered_bytes;     /* of struct link_load, at the last look */
+    struct link_load load;        /* of that link, at the last look */
     uint64_t safe_bytes;          /* what that link had carried when the session last was not at risk */
     uint64_t bulk_bytes, bulk_ms; /* what that link had carried when it last was busy, and when that was */
     uint64_t current_bytes;       /* what that link had brought when the tree last was current */

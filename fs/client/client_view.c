@@ -456,8 +456,7 @@ static void prolong_waits(struct client *client)
 {
     const uint64_t until_ms = clock_boot_ms() + client->op_timeout_ms;
     mutex_lock(&client->mutex);
-    for (struct subscribe_wait *wait = client->view.waits; wait != NULL; wait = wait->next)
-        wait->until_ms = until_ms;
+    subscribe_waits_prolong(client->view.waits, until_ms);
     mutex_unlock(&client->mutex);
 }
 

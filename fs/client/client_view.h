@@ -85,4 +85,11 @@ void subscribe_waits_tell(struct subscribe_wait *taken, int code);
 /* Returns the earliest timeout, or UINT64_MAX if nothing waits. */
 uint64_t subscribe_waits_deadline(const struct subscribe_wait *waits);
 
+/* Gives all waits a new deadline. The caller holds the mutex. */
+static inline void subscribe_waits_prolong(struct subscribe_wait *waits, uint64_t until_ms)
+{
+    for (; waits != NULL; waits = waits->next)
+        waits->until_ms = until_ms;
+}
+
 #endif

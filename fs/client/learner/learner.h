@@ -111,8 +111,8 @@ void learner_applied(struct learner *learner, uint64_t now_ms, const struct entr
 void learner_loaded(struct learner *learner, uint64_t now_ms, const struct state *state, struct learner_output *output);
 /* Returns a counted reference to the body of the request that a complete step of a view answers, or NULL. */
 struct data *learner_step_body(const struct learner *learner, struct bytes step);
-/* The last message has continued a step with large content. Results wait behind that step, so all requests and syncs
- * get a new op_timeout. */
+/* A step with large content, or a message on a thin link, has made progress. Results wait behind it, so all requests
+ * and syncs get a new op_timeout. */
 void learner_note_long_step(struct learner *learner);
 /* What the replica sent can't be used: an entry or a snapshot that does not decode. */
 void learner_broken(struct learner *learner, uint64_t now_ms, int code, struct learner_output *output);

@@ -110,8 +110,12 @@ struct link_load link_load(const struct link *link)
     const struct window *ordinary = &link->outbox.lanes[0].window, *urgent = &link->outbox.lanes[1].window;
     const uint64_t carrier_ms =
         number_max(window_age_ms(ordinary, link->heard_ms), window_age_ms(urgent, link->heard_ms));
-    return (struct link_load){link->received_bytes, ordinary->delivered_bytes,
-                              number_max(outbox_waiting_ms(&link->outbox, link->heard_ms), carrier_ms), carrier_ms,
+    const bool is_arriving = link->inbox.total != 0 && link->heard_ms > link->inbox.begun_ms;
+    return (struct link_load){link->received_bytes,
+                              ordinary->delivered_bytes,
+                              number_max(outbox_waiting_ms(&link->outbox, link->heard_ms), carrier_ms),
+                              carrier_ms,
+                              is_arriving ? link->heard_ms - link->inbox.begun_ms : 0,
                               number_min(ordinary->empty_ms, urgent->empty_ms)};
 }
 

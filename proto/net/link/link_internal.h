@@ -19,6 +19,7 @@ enum {
 struct inbox { /* a message that comes in pieces */
     uint8_t *at;
     size_t len, total; /* bytes; total 0: none */
+    uint64_t begun_ms;
 };
 
 struct link {

@@ -148,6 +148,7 @@ static int gather(struct link *link, const uint8_t *body, size_t len, size_t res
         if (inbox->at == NULL)
             return ERR_TOO_MANY;
         inbox->total = len + rest;
+        inbox->begun_ms = link->now_ms;
     }
     if (inbox->len + len + rest != inbox->total)
         return ERR_BAD_FORMAT;

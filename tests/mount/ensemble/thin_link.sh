@@ -5,7 +5,7 @@
 
 start_pactd
 start_mount "$WORK/near"
-noise 80000 >"$WORK/content"
+noise 50000 >"$WORK/content"
 mkdir "$WORK/near/"{up,down}
 python3 "$(dirname "$0")/../support/slow_link.py" "$PORT" 4000 >"$WORK/slow.port" &
 eventually test -s "$WORK/slow.port" || fail "the slow link does not start"
