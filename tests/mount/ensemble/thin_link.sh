@@ -11,7 +11,7 @@ python3 "$(dirname "$0")/../support/slow_link.py" "$PORT" 4000 >"$WORK/slow.port
 eventually test -s "$WORK/slow.port" || fail "the slow link does not start"
 for way in up down; do
     mount_at "$WORK/$way" "127.0.0.1:$(<"$WORK/slow.port")" -o "root=/$way"
-    mkdir "$WORK/$way/{ephemeral}here"
+    head -n 1 "$WORK/$way/.pact/session" >"$WORK/$way.session"
 done
 
 cp "$WORK/content" "$WORK/near/down/file"
@@ -21,5 +21,7 @@ check "the file arrives over the thin link" eventually cmp -s "$WORK/content" "$
 check "the write over the thin link succeeds" wait $writer
 sync "$WORK/near"
 check "the written file is whole" cmp "$WORK/content" "$WORK/near/up/file"
-for way in up down; do check "the session of the mount '$way' has lasted" test -d "$WORK/near/$way/here"; done
+for way in up down; do
+    check "the session of the mount '$way' has lasted" grep -qxFf "$WORK/$way.session" "$WORK/$way/.pact/session"
+done
 finish
