@@ -7,7 +7,7 @@
  *     always be reaped then, as the kernel may hold threads of it (ghosts) until what they asked is answered, by the
  *     next; so a worker's first thread never asks the mount for anything.
  *  3. What a worker must know of the one before is in the handover (fs/mount/base/handover.h), which belongs to this
- * process and is never looked into by it but for whether there is one, and whether the kernel can send calls again.
+ *     process and is never looked into by it but for whether there is one, and whether the kernel can send calls again.
  *  4. This process touches neither the mount nor the network, has one thread, and waits in one place.
  *  5. A worker does not outlive this process: the mount then answers ENOTCONN. It is not unmounted: no program is to
  *     write into the directory below.
