@@ -25,7 +25,7 @@ has_sent_more() { (($(snapshots_sent) > $1)); }
 meet_snapshots() {
     local segments sent
     : >"$WORK/strace"
-    strace -f -o "$WORK/calls" -P "$WORK/data-$f/snapshot.tmp" -e trace=fsync,fdatasync -e signal=none \
+    strace -f -o "$WORK/calls" -P "$WORK/data-$f/snapshot.tmp" -e trace=fsync,fdatasync -e signal=TERM \
         -e inject=fsync,fdatasync:delay_enter=120s -p "$pid" 2>"$WORK/strace" &
     tracer=$!
     started "$WORK/strace" $tracer attached strace
@@ -52,6 +52,8 @@ check "  at the first attempt" not grep 'cannot be stored' "$WORK/replica-$f.log
 
 meet_snapshots
 kill "$pid"
+# The signal passes through strace, which can drop a signal that it holds when it ends.
+eventually grep -q SIGTERM "$WORK/calls" || fail "the signal does not reach the follower"
 free_disk
 eventually grep -q "replica $f: stopped" "$WORK/replica-$f.log" || fail "the follower has lost the signal"
 ended "$pid" "the follower"
