@@ -175,7 +175,7 @@ static int read_signal(const char *name, const char *value)
         if ((its && !strcmp(word, its)) || !strcmp(value, digits))
             return number;
     }
-    usage_error("%s=%s: no such signal", name, value);
+    usage_error("%s=%s: no such signal; give a name such as SIGTERM, or a number from 1 to %d", name, value, NSIG - 1);
 }
 
 static const char *read_zookeeper(const char *value)
@@ -298,6 +298,18 @@ static bool read_standard(struct mount_options *mount, const char *option)
     return is_among(option, ignored) || is_label(option);
 }
 
+/* The help has a line for each option with a value, so the message takes the form of the value from there. */
+__attribute__((noreturn)) static void refuse_option(const char *name, const char *value)
+{
+    char start[32];
+    const bool fits = snprintf(start, sizeof start, "\n  %s=", name) < (int)sizeof start;
+    const char *line = fits ? strstr(help, start) : NULL;
+    if (!line)
+        usage_error("no such option: -o %s%s%s (see --help)", name, value ? "=" : "", value ? value : "");
+    const char *form = line + strlen(start);
+    usage_error("-o %s needs a value: %s=%.*s (see --help)", name, name, (int)strcspn(form, " "), form);
+}
+
 static void read_option(struct options *options, char *option)
 {
     if (!*option)
@@ -310,7 +322,7 @@ static void read_option(struct options *options, char *option)
     if (value)
         *value++ = 0;
     if (!read_own_switch(&options->mount, option, value) && !(value && *value && read_own(options, option, value)))
-        usage_error("no such option, or no value: -o %s (see --help)", option);
+        refuse_option(option, value);
 }
 
 /* Cuts the next option off a list. A label may have commas: context="system_u:object_r:tmp_t:s0:c1,c2". */
