@@ -72,6 +72,12 @@ check ".pact/ensemble: the same table, of the replica that it names" eventually 
 
 check "with a quorum, no word of it" not grep -q QUORUM <("$PACT_BIN/pactctl" -s "$SERVERS" status)
 check "as JSON, it is there" grep -q '"quorum":true' <(ctl --json status)
+printed_fields() { ctl --json status | jq -r 'keys[], (.members[] | keys[])' | sort -u; }
+described_fields() {
+    sed -n '/^\.Sh JSON/,/^\.Sh / { /^\.It Cm status/,/^\.It / s/^\.Sy //p }' "$(dirname "$0")/../../../fs/man/pactctl.1" |
+        grep -oE '[a-z_]+' | sort -u
+}
+check "the manual describes exactly the fields of the JSON" diff <(printed_fields) <(described_fields)
 
 echo "# a follower that stands still"
 freeze "${REPLICA_PIDS[G]}"
