@@ -258,6 +258,7 @@ static struct replica *new_replica(const struct replica_options *options)
     replica->id = options->id;
     replica->turn = turn;
     replica->left = attach_left;
+    replica->confirmed = zk_confirmed;
     replica->applying = on_applying;
     replica->applied = on_applied;
     take_members(replica, options);

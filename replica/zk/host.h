@@ -48,8 +48,11 @@ struct zk_host {
     bool (*authenticated)(void *arg, struct zk_client *client, struct bytes name, uint64_t *principal);
     /* Reports that a connection has ended. The host must not use `client` afterwards. */
     void (*gone)(void *arg, struct zk_client *client);
-    /* Reports up to LIMIT_HEARTBEATS sessions whose clients have sent something since the last call. */
-    void (*heard)(void *arg, const uint64_t *sessions, size_t count);
+    /*
+     * Reports up to LIMIT_HEARTBEATS sessions whose clients have spoken. The host calls zk_client_confirm with `now_ms`
+     * for each session that a leader with a majority confirms. A report may get no answer.
+     */
+    void (*report)(void *arg, const uint64_t *sessions, size_t count, uint64_t now_ms);
     /* Fills in the replica's metrics, to which the port adds its own. Pointers are borrowed until the next entry. */
     void (*status)(void *arg, struct words_figures *figures);
     /* Writes a line to the log. */

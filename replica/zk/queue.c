@@ -238,7 +238,7 @@ static void send_again(struct zk_queue *queue)
 {
     uint64_t last = 0;
     queue->resend = false;
-    if (queue->items && queue->items->kind == OPCODE_CLOSE)
+    if (zk_queue_is_closing(queue))
         queue->items->ticket = 0;
     for (struct zk_item *item; !queue->ended && (item = sent_after(queue, last));) {
         last = item->number;
@@ -528,6 +528,11 @@ bool zk_queue_syncs(const struct zk_queue *queue)
     return queue->items && !queue->ended && queue->items->kind == OPCODE_SYNC;
 }
 
+bool zk_queue_is_closing(const struct zk_queue *queue)
+{
+    return queue->items && queue->items->kind == OPCODE_CLOSE;
+}
+
 /* --- calls from the replica --- */
 
 void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct result *result,
@@ -557,7 +562,7 @@ void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct resu
 
 void zk_queue_closed(struct zk_queue *queue)
 {
-    if (!queue->ended && queue->items && queue->items->kind == OPCODE_CLOSE)
+    if (!queue->ended && zk_queue_is_closing(queue))
         answer_item(queue, queue->items);
     queue->ended = true;
 }

@@ -112,6 +112,8 @@ bool zk_queue_needs_room(const struct zk_queue *queue);
 size_t zk_queue_memory(const struct zk_queue *queue);
 /* Returns whether the first request is a sync. If so, call zk_queue_go_on when the replica has caught up. */
 bool zk_queue_syncs(const struct zk_queue *queue);
+/* Returns whether the first request is a closeSession. */
+bool zk_queue_is_closing(const struct zk_queue *queue);
 /* Sends and answers all that it can. Call it after output was sent, and when the replica has caught up. */
 void zk_queue_go_on(struct zk_queue *queue);
 /*

@@ -340,6 +340,17 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
     return ERR_OK;
 }
 
+void zk_confirmed(struct replica *replica, const struct peer_heartbeats *acks)
+{
+    (void)replica;
+    (void)acks;
+}
+
+void zk_stand_in(struct replica *replica)
+{
+    (void)replica;
+}
+
 void zk_close(struct replica *replica)
 {
     (void)replica;

@@ -393,6 +393,8 @@ struct replica {
     void (*turn)(struct replica *replica); /* runs one turn of the loop */
     /* Runs when an attachment leaves, and drops its pending queries and unsent data. */
     void (*left)(struct replica *replica, struct attachment *attachment);
+    /* Runs when a leader with a majority has confirmed sessions of this replica's ZooKeeper clients. */
+    void (*confirmed)(struct replica *replica, const struct peer_heartbeats *acks);
     /* These two run before and after each entry is applied. */
     void (*applying)(struct replica *replica, const struct entry *entry);
     void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result);

@@ -5,18 +5,22 @@
 #include <stdlib.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/state.h"
 
 /* A longer gap between two turns of the loop counts as this machine's pause, not as the mounts' silence. */
 enum { PAUSE_MS = 1000 };
+/* A mount gives up before its timeout, but a ZooKeeper client may use all of its timeout (replica/zk/lease.h). The
+ * leader therefore adds this part of the timeout for the network's delay and the drift of the clocks. */
+enum { CLIENT_MARGIN_SHARE = 20 };
 
 void session_table_load(struct session_table *table, const struct state *state)
 {
     struct session_info info;
     uint64_t id = 0;
     while (state_next_session(state, &id, &info)) {
-        session_table_add(table, info.id, info.timeout_ms)->number = info.last_number;
+        session_table_add(table, &info)->number = info.last_number;
         if (info.closing)
             session_table_note_leftovers(table, state, info.id);
     }
@@ -40,11 +44,12 @@ struct live_session *session_table_find(struct session_table *table, uint64_t id
     return session;
 }
 
-struct live_session *session_table_add(struct session_table *table, uint64_t id, uint32_t timeout_ms)
+struct live_session *session_table_add(struct session_table *table, const struct session_info *info)
 {
     struct live_session *session = mem_new(sizeof *session);
-    session->id = id;
-    session->timeout_ms = timeout_ms;
+    session->id = info->id;
+    session->timeout_ms = info->timeout_ms;
+    session->is_client = info->client;
     HASH_ADD(hh, table->sessions, id, sizeof session->id, session);
     session_table_heard(table, session);
     return session;
@@ -56,11 +61,15 @@ void session_table_remove(struct session_table *table, struct live_session *sess
     free(session);
 }
 
+uint64_t session_table_deadline_ms(const struct live_session *session)
+{
+    return session->heard + session->timeout_ms + (session->is_client ? session->timeout_ms / CLIENT_MARGIN_SHARE : 0);
+}
+
 void session_table_heard(struct session_table *table, struct live_session *session)
 {
     session->heard = table->now_ms;
-    if (session->heard + session->timeout_ms < table->expiry_ms)
-        table->expiry_ms = session->heard + session->timeout_ms;
+    table->expiry_ms = number_min(table->expiry_ms, session_table_deadline_ms(session));
 }
 
 void session_table_hear_all(struct session_table *table)
@@ -77,8 +86,11 @@ void session_table_pass_time(struct session_table *table, uint64_t clock_ms)
     table->clock_ms = clock_ms;
 }
 
-void session_table_take(struct live_session *session)
+/* The client will trust the session from its request on, so no expiry may slip in before the entry is applied. */
+void session_table_take(struct session_table *table, struct live_session *session, uint32_t timeout_ms)
 {
+    session->timeout_ms = (uint32_t)number_max(session->timeout_ms, timeout_ms);
+    session_table_heard(table, session);
     session->number = session_number_taken(session->number);
     session->asked_resend = false;
 }

@@ -26,6 +26,7 @@ struct live_session {
     uint64_t heard;  /* the table's now_ms of the last sign of life */
     struct result_run results;
     uint32_t timeout_ms;
+    bool is_client;                /* The session is that of a ZooKeeper client. */
     bool closing;                  /* Its close is proposed, so heartbeats are no longer acknowledged. */
     bool has_leftovers;            /* The close is applied, and has left znodes for the leader to delete. */
     bool asked_resend;             /* A resend was already requested for the current gap in its numbers. */
@@ -46,14 +47,16 @@ struct session_table {
 void session_table_load(struct session_table *table, const struct state *state);
 void session_table_free(struct session_table *table);
 struct live_session *session_table_find(struct session_table *table, uint64_t id);
-struct live_session *session_table_add(struct session_table *table, uint64_t id, uint32_t timeout_ms);
+struct live_session *session_table_add(struct session_table *table, const struct session_info *info);
 void session_table_remove(struct session_table *table, struct live_session *session);
 void session_table_heard(struct session_table *table, struct live_session *session);
+/* Returns the running time at which the session expires unless it is heard from. */
+uint64_t session_table_deadline_ms(const struct live_session *session);
 /* Restarts the timeout of every session, because a new leader has not heard from any yet. */
 void session_table_hear_all(struct session_table *table);
 /* When a client's session is taken over, its next request has the number that OP_TAKE_SESSION gives it. Call the first
  * function when that entry is proposed, the second when it is applied. */
-void session_table_take(struct live_session *session);
+void session_table_take(struct session_table *table, struct live_session *session, uint32_t timeout_ms);
 void session_table_taken(struct session_table *table, const struct state *state, uint64_t id);
 /* Call it when OP_CLOSE_SESSION is applied. Returns true if the state still has the session, with leftovers. */
 bool session_table_note_leftovers(struct session_table *table, const struct state *state, uint64_t id);

@@ -80,7 +80,7 @@ void due_expire(struct replica *replica)
         return;
     table->expiry_ms = UINT64_MAX;
     for (struct live_session *session = table->sessions; session; session = session->hh.next) {
-        uint64_t deadline_ms = session->heard + session->timeout_ms;
+        uint64_t deadline_ms = session_table_deadline_ms(session);
         if (deadline_ms <= table->now_ms && !session->closing)
             expire_session(replica, session);
         else if (deadline_ms < table->expiry_ms && !session->closing)

@@ -197,14 +197,15 @@ void leader_queries_ask_anew(struct replica *replica)
 /* --- answering --- */
 
 /* Returns whether the session is alive, and if so records its heartbeat. The result is false as soon as the close is
- * proposed. Otherwise the mount would rely on its session for too long. */
+ * proposed. Otherwise the mount would rely on its session for too long. A new leader may have such a close among the
+ * entries that it has not applied yet. */
 static bool session_lives(struct replica *replica, uint64_t id)
 {
     struct live_session *session = session_table_find(&replica->session_table, id);
     if (!session || session->closing)
         return false;
     session_table_heard(&replica->session_table, session);
-    return true;
+    return !replica->leader.taking_over;
 }
 
 static void acknowledge(struct replica *replica, const struct leader_query *query, bool refusing)
@@ -215,7 +216,7 @@ static void acknowledge(struct replica *replica, const struct leader_query *quer
     attachment_send(replica, query->attachment, &ack);
 }
 
-/* Tells the follower which of its sessions are alive. */
+/* Tells the replica that has asked which of its sessions are alive. */
 static void answer_sessions(struct replica *replica, const struct leader_query *query)
 {
     struct peer_message acks = {.kind = PEER_HEARTBEAT_ACKS};
@@ -224,7 +225,10 @@ static void answer_sessions(struct replica *replica, const struct leader_query *
         if (session_lives(replica, query->sessions[i]))
             query->sessions[count++] = query->sessions[i];
     acks.heartbeats = (struct peer_heartbeats){query->tag, query->sessions, count, replica->full};
-    peers_send(replica, query->peer, &acks);
+    if (query->peer == replica->id)
+        replica->confirmed(replica, &acks.heartbeats);
+    else
+        peers_send(replica, query->peer, &acks);
 }
 
 static void answer(struct replica *replica, struct leader_query *query, uint64_t zxid)
@@ -311,6 +315,7 @@ static void await_commit(struct leader_queries *queries, uint64_t token, uint64_
 
 void leader_queries_led(struct replica *replica, uint64_t token, uint64_t zxid)
 {
+    session_table_pass_time(&replica->session_table, clock_ms()); /* This turn may have waited for the disk. */
     answer_committed(replica);
     if (zxid > zab_committed(replica->ensemble.zab))
         await_commit(&replica->leader.queries, token, zxid);
@@ -334,6 +339,10 @@ static bool among(const struct peer_heartbeats *acks, uint64_t session)
 void leader_queries_acknowledged(struct replica *replica, const struct peer_heartbeats *acks)
 {
     struct leader_query *query;
+    if (acks->tag & TAG_OF_CLIENTS) {
+        replica->confirmed(replica, acks);
+        return;
+    }
     if (acks->tag == 0)
         return;
     while ((query = take(&replica->leader.queries, acks->tag, true))) {

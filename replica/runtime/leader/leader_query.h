@@ -16,10 +16,13 @@
 struct attachment;
 struct replica;
 
+/* The heartbeats of ZooKeeper's clients have this bit in their tag. The other bits are the time of their sending. */
+#define TAG_OF_CLIENTS (UINT64_C(1) << 63)
+
 enum leader_query_kind {
     LEADER_QUERY_HEARTBEAT,    /* from a local mount; acknowledged if its session is alive */
     LEADER_QUERY_COMMIT_POINT, /* from this replica: the commit point that it must catch up with */
-    LEADER_QUERY_SESSIONS,     /* from a follower: the heartbeats of its mounts */
+    LEADER_QUERY_SESSIONS,     /* from a follower, or from the ZooKeeper port here: heartbeats */
     LEADER_QUERY_BARRIER,      /* from a follower: the commit point */
 };
 

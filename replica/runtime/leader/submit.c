@@ -136,7 +136,7 @@ static int submit_take(struct replica *replica, const struct request *request, s
     if (!session || session->closing || request_check(request) != ERR_OK || !state_knows(replica->state, request))
         return ERR_OK;
     if (pipeline_propose(replica, &(struct entry){0}, encoded) == ERR_OK)
-        session_table_take(session);
+        session_table_take(&replica->session_table, session, request->take_session.timeout_ms);
     return ERR_OK;
 }
 

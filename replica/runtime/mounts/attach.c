@@ -278,7 +278,7 @@ static void session_created(struct replica *replica, const struct entry *entry, 
     if (result->code == ERR_OK && !session_table_find(&replica->session_table, result->id)) {
         bool known = state_session(replica->state, result->id, &info);
         assert(known);
-        session_table_add(&replica->session_table, result->id, info.timeout_ms);
+        session_table_add(&replica->session_table, &info);
         report_applied(replica, "session %" PRIu64 ": opened by %s, pid %" PRIu32 ", timeout %" PRIu32 " ms", info.id,
                        info.host, info.pid, info.timeout_ms);
     }

@@ -170,22 +170,17 @@ static void close_session(void *arg, uint64_t session)
     pipeline_propose_own(zk->replica, &close); /* If this fails, it is requested again under the next leader. */
 }
 
-static void on_heard(void *arg, const uint64_t *sessions, size_t count)
+static void report_sessions(void *arg, const uint64_t *sessions, size_t count, uint64_t now_ms)
 {
     const struct zk *zk = arg;
     struct replica *replica = zk->replica;
-    const struct peer_heartbeats heartbeats = {.sessions = sessions, .count = count};
-    if (!replica->serving)
-        return;
-    if (!replica_leads(replica)) {
+    const struct peer_heartbeats heartbeats = {.tag = TAG_OF_CLIENTS | now_ms, .sessions = sessions, .count = count};
+    if (replica_leads(replica)) {
+        leader_query_sessions(replica, replica->id, &heartbeats);
+        replica_wake(replica, 0);
+    } else if (replica->serving) {
         peers_send(replica, zab_leader(replica->ensemble.zab),
                    &(struct peer_message){.kind = PEER_HEARTBEATS, .heartbeats = heartbeats});
-        return;
-    }
-    for (size_t i = 0; i < count; i++) {
-        struct live_session *session = session_table_find(&replica->session_table, sessions[i]);
-        if (session)
-            session_table_heard(&replica->session_table, session);
     }
 }
 
@@ -200,6 +195,23 @@ static void on_wake(void *arg)
 {
     const struct zk *zk = arg;
     replica_wake(zk->replica, 0);
+}
+
+/* --- leases --- */
+
+void zk_confirmed(struct replica *replica, const struct peer_heartbeats *acks)
+{
+    for (size_t i = 0; replica->zookeeper.server && i < acks->count; i++) {
+        const struct zk_link *link = zk_session_find(replica->zookeeper.server, acks->sessions[i]);
+        if (link)
+            zk_client_confirm(link->client, acks->tag & ~TAG_OF_CLIENTS);
+    }
+}
+
+void zk_stand_in(struct replica *replica)
+{
+    if (replica->zookeeper.server)
+        zk_port_stand_in(replica->zookeeper.server->port);
 }
 
 /* --- resending and disconnecting --- */
@@ -306,7 +318,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .connect = zk_session_connect,
                                 .authenticated = zk_principal_authenticated,
                                 .gone = zk_session_gone,
-                                .heard = on_heard,
+                                .report = report_sessions,
                                 .status = zk_status_fill,
                                 .tell = on_news,
                                 .wake = on_wake};

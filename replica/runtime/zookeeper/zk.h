@@ -27,6 +27,10 @@ void zk_tell(struct replica *replica);
 /* After each apply. */
 void zk_applied(struct replica *replica, const struct entry *entry, const struct result *result);
 
+/* Implements replica->confirmed: renews the leases of these sessions. */
+void zk_confirmed(struct replica *replica, const struct peer_heartbeats *acks);
+void zk_stand_in(struct replica *replica); /* As zk_port_stand_in. */
+
 /* Resends all outstanding requests, because they may have been lost. */
 void zk_resend(struct replica *replica);
 /* Disconnects the clients, because another replica may have a leader or a complete state. */

@@ -10,6 +10,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "proto/os/clock.h"
 #include "proto/os/descriptors.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
@@ -113,6 +114,8 @@ bool zk_port_run(struct zk_port *port)
             zk_client_attend(client);
     }
     let_leave(port);
+    if (port->reports_soon)
+        zk_port_report_sessions(port);
     return port->line != NULL || port->leaving != NULL || zk_port_has_room_to_give(port);
 }
 
@@ -226,37 +229,24 @@ static void give_up(struct zk_client *client)
     zk_client_close(client);
 }
 
-/*
- * Reports the sessions that sent something since the last tick, and closes clients past their deadline. Idle clients
- * are not visited.
- */
+/* Keeps the leases, and closes clients past their deadline. Idle clients are not visited. */
 static void on_tick(uv_timer_t *timer)
 {
     struct zk_port *port = timer->data;
-    const struct zk_host *host = port->common.host;
-    uint64_t sessions[LIMIT_HEARTBEATS];
+    const uint64_t lease_ms = clock_boot_ms();
     struct zk_client *client, *next;
-    size_t count = 0;
     port->common.now_ms = uv_now(timer->loop);
     zk_port_tick_renewal(port);
     DL_FOREACH_SAFE2(port->active, client, next, active_next)
     {
         const bool limited = client->state == GREETING || client->state == ENDING || client->hung_up;
-        if (client->state == CONNECTED && client->spoke) {
-            client->spoke = false;
-            sessions[count++] = client->queue.session;
-        } else if (!limited) {
+        const bool is_watched = client->state == CONNECTED && zk_client_keep_lease(client, lease_ms);
+        if (!limited && !is_watched)
             zk_client_rest(client);
-        }
         if (limited && port->common.now_ms >= client->give_up_ms)
             give_up(client);
-        if (count == LIMIT_HEARTBEATS) {
-            host->heard(host->arg, sessions, count);
-            count = 0;
-        }
     }
-    if (count > 0)
-        host->heard(host->arg, sessions, count);
+    zk_port_report_sessions(port);
     zk_port_end_stalled(port);
 }
 

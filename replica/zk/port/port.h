@@ -18,7 +18,7 @@ enum {
     PORT_TURN_REQUESTS = 1024,     /* requests served in one turn */
     PORT_TURN_BYTES = 1024 * 1024, /* bytes sent in one turn */
     PORT_CLIENT_REQUESTS = 32,     /* requests of one client before the next client is served */
-    PORT_TICK_MS = 300,            /* the interval at which active sessions are reported to the host */
+    PORT_TICK_MS = 100,            /* the interval at which leases and deadlines are looked at */
     PORT_PATIENCE_MS = 10000,      /* how long a client may take to send its connect request, or to hang up */
     PORT_LISTENERS = 2,
 };
@@ -57,6 +57,11 @@ void zk_port_limit_memory(struct zk_port *port, uint64_t bytes);
 void zk_port_level(struct zk_port *port);
 /* Closes the connections that have or want a session, except read-only ones, so that they go to another replica. */
 void zk_port_send_away(struct zk_port *port);
+/*
+ * Resets the connections whose lease has run out, and frees nothing. Another thread may call it while the loop's thread
+ * is held in a wait for the disk.
+ */
+void zk_port_stand_in(struct zk_port *port);
 /* Closes all connections and listeners. The loop must run once more to free the port. NULL is allowed. */
 void zk_port_close(struct zk_port *port);
 size_t zk_port_capacity(const struct zk_port *port); /* the maximum number of connections */
@@ -75,8 +80,9 @@ struct zk_welcome {
 };
 
 void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcome);
-void zk_client_refuse(struct zk_client *client); /* Answers that the session has expired. */
-void zk_client_end(struct zk_client *client);    /* Disconnects without a reply, so the client reconnects. */
+void zk_client_confirm(struct zk_client *client, uint64_t reported_ms); /* answers `report` of struct zk_host */
+void zk_client_refuse(struct zk_client *client);                        /* Answers that the session has expired. */
+void zk_client_end(struct zk_client *client); /* Disconnects without a reply, so the client reconnects. */
 struct zk_queue *zk_client_queue(struct zk_client *client);
 /* Schedules the client. Call it after changing the client's queue. */
 void zk_client_attend(struct zk_client *client);

@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 #include "proto/base/number.h"
+#include "proto/os/clock.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
 #include "replica/zk/reply.h"
@@ -40,7 +41,7 @@ static void on_client_closed(uv_handle_t *handle)
     zk_port_free_if_closed(port);
 }
 
-static int socket_of(const struct zk_client *client)
+int zk_client_socket(const struct zk_client *client)
 {
     int fd = -1;
     uv_fileno((const uv_handle_t *)&client->socket, &fd);
@@ -50,7 +51,7 @@ static int socket_of(const struct zk_client *client)
 static void stop_reading(struct zk_client *client)
 {
     if (client->reading)
-        epoll_ctl(client->port->epoll, EPOLL_CTL_DEL, socket_of(client), NULL);
+        epoll_ctl(client->port->epoll, EPOLL_CTL_DEL, zk_client_socket(client), NULL);
     client->reading = false;
 }
 
@@ -120,6 +121,8 @@ static void on_written(uv_write_t *write, int status)
     client->writing = false;
     output_clear(&client->sending);
     client->queue.being_sent = 0;
+    if (status == 0 && !client->reading) /* The client takes its replies, while its pings wait behind its requests. */
+        zk_lease_hear(&client->lease, clock_boot_ms());
     if (status != 0)
         zk_client_close(client);
     else
@@ -130,7 +133,7 @@ static void on_written(uv_write_t *write, int status)
 static size_t send_output(struct zk_client *client)
 {
     uv_stream_t *stream = (uv_stream_t *)&client->socket;
-    if (client->writing)
+    if (client->writing || !zk_client_may_send(client))
         return 0;
     struct output *ready = client->tls ? tls_link_write(client->tls, &client->queue.output) : &client->queue.output;
     const struct output output = *ready;
@@ -193,6 +196,8 @@ void zk_client_welcome(struct zk_client *client, const struct zk_welcome *welcom
     client->state = CONNECTED;
     zk_client_set_stranger(client, false);
     client->timeout_ms = welcome->timeout_ms;
+    if (!welcome->is_read_only) /* A client in read-only mode has been told not to trust its session. */
+        client->lease = zk_lease_new(welcome->timeout_ms, client->greeted_ms, clock_boot_ms());
     zk_queue_start(&client->queue, welcome->session, welcome->number, welcome->ids);
     client->queue.principal = welcome->principal;
     client->queue.needs_sasl = welcome->needs_sasl || client->port->common.host->policy.requires_sasl;
@@ -245,6 +250,7 @@ static void client_greet(struct zk_client *client, const uint8_t *at, size_t len
     client->has_read_only = connect.has_read_only;
     client->state = CONNECTING;
     client->is_known = true;
+    client->greeted_ms = clock_boot_ms();
     host->connect(host->arg, client, &connect);
 }
 
@@ -385,7 +391,7 @@ void zk_client_read(struct zk_client *client)
         zk_client_attend(client);
         return;
     }
-    const ssize_t len = read(socket_of(client), port->input, wanted);
+    const ssize_t len = read(zk_client_socket(client), port->input, wanted);
     if (len < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (len < 0 || (len == 0 && client->state == ENDING)) {
@@ -394,7 +400,7 @@ void zk_client_read(struct zk_client *client)
         end_input(client);
         zk_client_attend(client);
     } else if (client->state != ENDING && !client->queue.ended) {
-        client->spoke = true;
+        zk_lease_hear(&client->lease, clock_boot_ms());
         client->holder.moved += (size_t)len;
         zk_client_set_active(client, true);
         if (client->tls)
@@ -414,7 +420,7 @@ static void go_on_reading(struct zk_client *client)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
     if (!client->reading && !client->hung_up && !client->closing && bytes_wanted(client) > 0)
-        client->reading = epoll_ctl(client->port->epoll, EPOLL_CTL_ADD, socket_of(client), &event) == 0;
+        client->reading = epoll_ctl(client->port->epoll, EPOLL_CTL_ADD, zk_client_socket(client), &event) == 0;
 }
 
 void zk_client_read_tls(struct zk_client *client)
@@ -463,6 +469,13 @@ static bool is_done(const struct zk_client *client)
            (client->hung_up && !client->shakes && (client->queue.count == 0 || client->state != CONNECTED));
 }
 
+/* Returns whether the connection has ended with output that no confirmation will ever let go. */
+static bool is_stranded(struct zk_client *client)
+{
+    return client->queue.ended && client->queue.output.len > 0 && !zk_lease_is_unconfirmed(&client->lease) &&
+           !zk_client_may_send(client);
+}
+
 /* Returns what the client's memory waits for at the end of its turn. */
 static enum holding find_holding(const struct zk_client *client)
 {
@@ -491,6 +504,8 @@ bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes)
     if (!client->closing) /* The replica may have disconnected all clients meanwhile. */
         *bytes += send_output(client);
     check_unsent(client);
+    if (is_stranded(client))
+        zk_client_close(client);
     if (client->closing)
         return false;
     set_syncs(client, zk_queue_syncs(queue));

@@ -7,6 +7,7 @@
 
 #include <utlist.h>
 
+#include "replica/zk/lease.h"
 #include "replica/zk/port/port.h"
 #include "replica/zk/port/port_tls.h"
 
@@ -60,12 +61,12 @@ struct zk_client {
     uv_tcp_t socket;                                 /* libuv only writes to it. Reading is driven by port.epoll. */
     enum client_state state;
     struct holder holder;
+    struct zk_lease lease;
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
     bool awaits_check;     /* The client is in port.unchecked, or its token is being checked. */
     void *exchange;        /* the SASL exchange between two steps: see struct auth_step */
     bool is_known;         /* The host's `connect` was called for this client. */
-    bool spoke;            /* The client has sent something since the last tick. */
     bool has_read_only;    /* The connect request had the readOnly field, so the reply must have it too. */
     uint64_t give_up_ms;   /* the deadline for closing, in GREETING, in ENDING, or after hung_up */
     struct tls_link *tls;  /* NULL without TLS */
@@ -80,7 +81,8 @@ struct zk_client {
     char address[48];
     uint16_t number; /* the client's port */
     uint32_t timeout_ms;
-    uint64_t since_ms; /* when it connected */
+    uint64_t since_ms;   /* when it connected */
+    uint64_t greeted_ms; /* when its connect request was read, by the clock of the lease */
     void *data;
 };
 
@@ -115,6 +117,7 @@ struct zk_port {
     uint64_t renewals;           /* the number of such looks that have begun */
     struct abandoned *abandoned; /* SASL exchanges of closed clients, which a thread has yet to end */
     bool closing;
+    bool reports_soon;     /* Some output waits for a report that must not wait for the tick. */
     unsigned handles;      /* the port's own open libuv handles */
     char input[64 * 1024]; /* the read buffer that all clients share */
 };
@@ -139,6 +142,7 @@ static inline void zk_client_schedule(struct zk_client *client)
     DL_APPEND2(port->line, client, line_prev, line_next);
 }
 
+int zk_client_socket(const struct zk_client *client); /* the descriptor, or -1 */
 /* Serves a client for one turn, and adds to the counts of requests and bytes. Returns true if work is left. */
 bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes);
 /* Schedules the next step of the client's TLS handshake. */
@@ -165,6 +169,18 @@ void zk_client_abandon_sasl(struct zk_client *client);
 /* Answers a four-letter command. It is defined in port_words.c. */
 void zk_client_answer_word(struct zk_client *client, const void *word);
 void zk_port_free_if_closed(struct zk_port *port);
+
+/* --- port_lease.c --- */
+
+/* Returns whether the lease lets the port send to the client. */
+bool zk_client_may_send(struct zk_client *client);
+/* Reports the sessions of the active clients that need a report. */
+void zk_port_report_sessions(struct zk_port *port);
+/*
+ * Closes a connected client whose lease has run out. Call it at every tick. Returns false if the lease needs no further
+ * tick until the client speaks.
+ */
+bool zk_client_keep_lease(struct zk_client *client, uint64_t now_ms);
 
 /* --- port_memory.c --- */
 

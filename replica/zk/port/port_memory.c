@@ -19,7 +19,7 @@
 #include "replica/zk/refusal.h"
 
 enum {
-    SLOW_TICKS = 6,     /* A client is too slow if it transfers too little in so many ticks. */
+    SLOW_TICKS = 1800 / PORT_TICK_MS, /* A client is too slow if it transfers too little in so many ticks. */
     PROGRESS_SHARE = 16 /* It must transfer this part of its memory, and at least LIMIT_PORT_SMALL_BYTES. */
 };
 

@@ -1,0 +1,92 @@
+/* port_lease.c - reports the sessions of the clients, and ends the connections whose lease has run out (lease.h). */
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include "proto/os/clock.h"
+#include "replica/zk/port/port_internal.h"
+#include "replica/zk/refusal.h"
+
+/* A client that has asked to close its session no longer trusts that session, and nobody could confirm it. */
+bool zk_client_may_send(struct zk_client *client)
+{
+    const uint64_t now_ms = clock_boot_ms();
+    if (client->state != CONNECTED || zk_queue_is_closing(&client->queue) || zk_lease_lets_send(&client->lease, now_ms))
+        return true;
+    client->port->reports_soon |= zk_lease_needs_report(&client->lease, now_ms);
+    return false;
+}
+
+void zk_client_confirm(struct zk_client *client, uint64_t reported_ms)
+{
+    zk_lease_confirm(&client->lease, reported_ms);
+    if (client->queue.output.len > 0 || client->queue.ended)
+        zk_client_attend(client);
+}
+
+void zk_port_report_sessions(struct zk_port *port)
+{
+    const struct zk_host *host = port->common.host;
+    const uint64_t now_ms = clock_boot_ms();
+    uint64_t sessions[LIMIT_HEARTBEATS];
+    size_t count = 0;
+    port->reports_soon = false;
+    for (struct zk_client *client = port->active; client; client = client->active_next) {
+        if (client->state == CONNECTED && zk_lease_needs_report(&client->lease, now_ms)) {
+            client->lease.reported_ms = now_ms;
+            sessions[count++] = client->queue.session;
+        }
+        if (count == LIMIT_HEARTBEATS || (count > 0 && !client->active_next)) {
+            host->report(host->arg, sessions, count, now_ms);
+            count = 0;
+        }
+    }
+}
+
+/* An orderly end would wait behind the data in the socket, and that data would keep the client trusting. Connecting to
+ * AF_UNSPEC resets the connection, and leaves the descriptor to its owner. */
+static void reset_connection(const struct zk_client *client)
+{
+    const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
+    if (connect(zk_client_socket(client), &nowhere, sizeof nowhere) != 0)
+        shutdown(zk_client_socket(client), SHUT_RDWR);
+}
+
+/* The port cannot hear a client from which it does not read. */
+static bool is_unread(const struct zk_client *client)
+{
+    return !client->reading && !client->hung_up;
+}
+
+static bool must_end(const struct zk_client *client, uint64_t now_ms)
+{
+    if (is_unread(client) && client->writing)
+        return zk_lease_has_run_out(&client->lease, now_ms);
+    return zk_lease_ends_connection(&client->lease, now_ms);
+}
+
+bool zk_client_keep_lease(struct zk_client *client, uint64_t now_ms)
+{
+    /* It is the replica that makes such a client wait, so the wait must not cost the client its session. */
+    if (is_unread(client) && !client->writing)
+        zk_lease_hear(&client->lease, now_ms);
+    if (!must_end(client, now_ms))
+        return is_unread(client) || zk_lease_is_unconfirmed(&client->lease);
+    refusal_log(&client->queue, "closing the connection, because no leader has confirmed the session in time");
+    reset_connection(client);
+    zk_client_close(client);
+    return true;
+}
+
+void zk_port_stand_in(struct zk_port *port)
+{
+    const uint64_t now_ms = clock_boot_ms();
+    for (struct zk_client *client = port->clients; client; client = client->next) {
+        int unread_bytes = 0;
+        if (client->state != CONNECTED || !zk_lease_has_run_out(&client->lease, now_ms))
+            continue;
+        if (ioctl(zk_client_socket(client), FIONREAD, &unread_bytes) == 0 && unread_bytes > 0)
+            zk_lease_hear(&client->lease, now_ms);
+        if (must_end(client, now_ms))
+            reset_connection(client);
+    }
+}
