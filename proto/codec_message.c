@@ -160,6 +160,7 @@ static Pact__Member *pack_member(struct arena *arena, const struct message_membe
     to->clients_version = from->clients_version;
     to->without_vote = from->without_vote;
     to->slow = from->slow;
+    to->delay_ms = from->delay_ms;
     to->tree_room_bytes = from->tree_room_bytes;
     return to;
 }
@@ -388,6 +389,7 @@ static bool unpack_members(struct arena *arena, const Pact__Status *from, struct
                                              .without_vote = member->without_vote,
                                              .clients_version = member->clients_version,
                                              .slow = member->slow,
+                                             .delay_ms = member->delay_ms,
                                              .tree_room_bytes = member->tree_room_bytes};
     }
     to->members = members;

@@ -90,6 +90,7 @@ static Pact__PeerHello *pack_hello(struct arena *arena, const struct peer_hello 
     to->last_zxid = from->last_zxid;
     to->adopts = from->adopts;
     to->recovers = from->recovers;
+    to->sends_beacons = from->sends_beacons;
     return to;
 }
 
@@ -121,6 +122,7 @@ static Pact__Zab *pack_zab(struct arena *arena, const struct zab_message *from)
     to->count = from->count;
     to->sent_ms = from->sent_ms;
     to->sync_ms = from->sync_ms;
+    to->delay_ms = from->delay_ms;
     to->stands_back = from->stands_back;
     to->slow_link = from->slow_link;
     to->echo_ms = from->echo_ms;
@@ -249,6 +251,7 @@ static bool unpack_hello(const Pact__PeerHello *from, struct peer_hello *to)
     to->last_zxid = from->last_zxid;
     to->adopts = from->adopts;
     to->recovers = from->recovers;
+    to->sends_beacons = from->sends_beacons;
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) &&
            unpack_fixed(from->identity, to->identity, sizeof to->identity);
 }
@@ -273,6 +276,7 @@ static bool unpack_zab(const Pact__Zab *from, struct zab_message *to)
         .count = from->count,
         .sent_ms = from->sent_ms,
         .sync_ms = from->sync_ms,
+        .delay_ms = from->delay_ms,
         .stands_back = from->stands_back,
         .slow_link = from->slow_link,
         .echo_ms = from->echo_ms,

@@ -170,6 +170,7 @@ enum member_slow {
     MEMBER_SLOW_LINK = 2, /* The leader finds its link to the member slow. */
     MEMBER_RESIGNED = 4,  /* The member has lately stopped leading, because its links were slow. */
     MEMBER_LAGS = 8,      /* The member tells its mounts to leave. */
+    MEMBER_STALLED = 16,  /* No write ends at the member, or the member is far behind a majority. */
     MEMBER_SLOW_LINKS = MEMBER_SLOW_LINK | MEMBER_RESIGNED,
 };
 
@@ -185,6 +186,7 @@ struct message_member {
     bool without_vote;          /* the list of members has it as an observer, or as one that is still joining */
     uint64_t tree_room_bytes;   /* the largest tree that its memory has room for; 0: not known */
     uint32_t slow;              /* a set of enum member_slow */
+    uint32_t delay_ms; /* for how long its work waits (replica/runtime/core/progress.h); 0 also if that is not known */
 };
 
 /* What a replica offers to ZooKeeper's clients. */

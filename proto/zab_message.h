@@ -53,7 +53,8 @@ struct zab_message {
     /* VOTE, PING, PONG: the sender's clock, and the receiver's last sent_ms plus the time since that arrived. 0: none.
      */
     uint64_t sent_ms, echo_ms;
-    uint32_t sync_ms; /* VOTE, PONG: the time of a sync of the sender's disk; PING: zab_quorum_sync_ms */
+    /* These two are as in struct zab_progress. PING has those of the best quorum, and ENTRIES has none. */
+    uint32_t sync_ms, delay_ms;
     bool stands_back; /* VOTE, PONG: the sender is too slow to lead, if others can */
     bool slow_link;   /* VOTE, PONG: what the sender sends to the receiver is late */
 };

@@ -161,10 +161,11 @@
 #define LIMIT_SNAPSHOT_CURSORS 8u          /* snapshots being taken at once, the disk's included */
 #define LIMIT_BATCH_BYTES      (4u * MIB)  /* entries under one fdatasync */
 #define LIMIT_SLOW_MS          1000u       /* a slower write, sync of the log or link is reported */
-#define LIMIT_SYNC_MS          10000u      /* replicas wait for each other's disks as if no sync took longer */
-#define SLOWER_DISK_MS         100u        /* a replica does not lead if its syncs take this long, … */
-#define SLOWER_DISK_TIMES      4u          /* … and this many times as long as those of a quorum */
-#define LIMIT_LAG_MS           3000u       /* a replica that is behind for longer lags, and a mount is stale */
+#define LIMIT_DISK_WAIT_MS     10000u /* a replica whose loop waits longer for one call of its disk counts as down */
+#define SLOWER_MS              100u   /* a replica is outdone if its delay is this long, … */
+#define SLOWER_TIMES           4u     /* … and this many times as long as that of a quorum */
+#define SLOW_SHOWN_MS          60000u /* a slow disk or link is reported for so long after its last use */
+#define LIMIT_LAG_MS           3000u  /* a replica that is behind for longer lags, and a mount is stale */
 
 /* The ensemble. */
 #define LIMIT_REPLICAS       7u  /* that vote */

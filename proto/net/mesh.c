@@ -210,10 +210,10 @@ struct link_load mesh_load(const struct mesh *mesh, uint32_t peer)
     return member != NULL ? link_load(member->link) : (struct link_load){0};
 }
 
-void mesh_set_patience(struct mesh *mesh, uint64_t patience_ms)
+void mesh_send_beacons(struct mesh *mesh)
 {
     for (size_t i = 0; i < mesh->count; i++)
-        link_set_patience(mesh->members[i]->link, patience_ms);
+        link_send_beacon(mesh->members[i]->link);
 }
 
 bool mesh_is_mute(const struct mesh *mesh, uint32_t peer)

@@ -22,6 +22,7 @@
 #include "replica/runtime/ensemble/key_file.h"
 #include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/ensemble/saved_members.h"
+#include "replica/runtime/ensemble/stand_in.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/history/audit_follow.h"
 #include "replica/runtime/history/audit_keep.h"
@@ -46,7 +47,7 @@ static uint64_t receive(struct replica *replica)
 {
     bool more = false; /* It is ignored, because the descriptors stay readable. */
     uint64_t due_ms = UINT64_MAX;
-    log_sync_tell_zab(replica);
+    progress_turn(replica);
     if (replica->ensemble.mesh) {
         due_ms = mesh_run(replica->ensemble.mesh, clock_ms(), RECEIVE_BUDGET, &more);
         slow_parts_hear_pieces(replica);
@@ -399,10 +400,12 @@ static void hang_up(struct replica *replica)
 
 static void serve(struct replica *replica)
 {
+    struct stand_in *stand_in = stand_in_start(replica);
     report(REPORT_INFO, "replica %u: serving on port %u", replica->id, port_number(replica->mounts.port));
     if (replica->ready)
         replica->ready(replica->ready_arg, port_number(replica->mounts.port));
     uv_run(&replica->loop, UV_RUN_DEFAULT);
+    stand_in_stop(stand_in);
 }
 
 int replica_begin(struct replica *replica)

@@ -311,18 +311,6 @@ static void part_done(struct store *store, const struct part *part)
         segment_close(store, &store->segments[store->tail++]);
 }
 
-/* The sector after the last batch has zeros already (invariant 1). */
-static int begin_empty_sync(struct store *store)
-{
-    struct segment *tail = &store->segments[store->tail];
-    const int code = segment_open(store, tail);
-    memset(store->buffer, 0, LOG_SECTOR_BYTES);
-    store->job.transfers[0] =
-        (struct transfer){tail->file, tail->number, tail->end, tail->end < tail->sectors, store->buffer, 0, 0};
-    store->job.count = code == ERR_OK;
-    return code;
-}
-
 int store_sync_begin(struct store *store)
 {
     assert(store->job.count == 0);
@@ -332,7 +320,7 @@ int store_sync_begin(struct store *store)
     store->job = (struct sync_job){.count = store->part_count, .zxid = store->appended};
     for (size_t i = 0; i < store->part_count; i++)
         store->job.transfers[i] = part_seal(store, &store->parts[i], store->next_batch + i);
-    return store->part_count > 0 ? ERR_OK : begin_empty_sync(store);
+    return ERR_OK;
 }
 
 void store_sync_work(struct store *store)
@@ -348,7 +336,7 @@ static int finish_sync(struct store *store)
     for (size_t i = 0; i < job.count; i++) {
         const int code = transfer_result(store, &job.transfers[i]);
         if (code != ERR_OK)
-            return withdraw(store, code, store->part_count > 0 ? i + 1 : 0);
+            return withdraw(store, code, i + 1);
     }
     for (size_t i = 0; i < store->part_count; i++)
         part_done(store, &store->parts[i]);

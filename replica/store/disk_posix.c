@@ -6,6 +6,7 @@
 #include "replica/store/disk.h"
 
 #include "proto/base/limits.h"
+#include "replica/store/disk_wait.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -32,6 +33,13 @@ struct disk_file {
     int fd;
 };
 
+/* Ends the wait for a call that has returned `result`. Returns 0 or -errno. */
+static int waited(int result)
+{
+    disk_wait_end();
+    return result == 0 ? 0 : -errno;
+}
+
 /* Turns O_DIRECT on; false: this file can't be accessed so in sectors of 512 bytes. */
 static bool go_direct(int fd)
 {
@@ -41,7 +49,9 @@ static bool go_direct(int fd)
     void *probe = NULL;
     if (posix_memalign(&probe, MEMORY_ALIGN, LOG_SECTOR_BYTES) != 0)
         probe = NULL;
+    disk_wait_begin();
     bool works = probe != NULL && pread(fd, probe, LOG_SECTOR_BYTES, 0) >= 0;
+    disk_wait_end();
     free(probe);
     if (!works)
         (void)fcntl(fd, F_SETFL, flags);
@@ -58,7 +68,9 @@ static int open_file(void *self, const char *name, enum disk_open how, struct di
     struct disk_file *opened = malloc(sizeof *opened);
     if (opened == NULL)
         return -ENOMEM;
+    disk_wait_begin();
     opened->fd = openat(posix->directory, name, flags[how] | O_CLOEXEC | O_NOFOLLOW, 0600);
+    disk_wait_end();
     if (opened->fd < 0) {
         int error = errno;
         free(opened);
@@ -73,7 +85,9 @@ static int open_file(void *self, const char *name, enum disk_open how, struct di
 static void close_file(void *self, struct disk_file *file)
 {
     (void)self;
+    disk_wait_begin();
     (void)close(file->fd);
+    disk_wait_end();
     free(file);
 }
 
@@ -89,7 +103,9 @@ static int64_t read_at(void *self, struct disk_file *file, uint64_t offset, void
     (void)self;
     size_t done = 0;
     while (done < len) {
+        disk_wait_begin();
         ssize_t n = pread(file->fd, (char *)to + done, len - done, (off_t)(offset + done));
+        disk_wait_end();
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
@@ -106,7 +122,9 @@ static int write_at(void *self, struct disk_file *file, uint64_t offset, const v
     (void)self;
     size_t done = 0;
     while (done < len) {
+        disk_wait_begin();
         ssize_t n = pwrite(file->fd, (const char *)from + done, len - done, (off_t)(offset + done));
+        disk_wait_end();
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
@@ -115,8 +133,10 @@ static int write_at(void *self, struct disk_file *file, uint64_t offset, const v
             return -EIO; /* a regular file never does this; don't spin if it does */
         done += (size_t)n;
     }
-    if (len >= STEADY_BYTES) /* a hint: what fails, or does nothing past the page cache, is no error */
-        (void)sync_file_range(file->fd, (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WRITE);
+    if (len >= STEADY_BYTES) { /* a hint: what fails, or does nothing past the page cache, is no error */
+        disk_wait_begin();
+        (void)waited(sync_file_range(file->fd, (off_t)offset, (off_t)len, SYNC_FILE_RANGE_WRITE));
+    }
     return 0;
 }
 
@@ -124,7 +144,9 @@ static int write_at(void *self, struct disk_file *file, uint64_t offset, const v
  * so that the log's syncs don't queue behind a flood of dirty pages. */
 static int allocate(void *self, struct disk_file *file, uint64_t len)
 {
+    disk_wait_begin();
     int error = posix_fallocate(file->fd, 0, (off_t)len);
+    disk_wait_end();
     if (error != 0)
         return -error;
     void *zeros = NULL;
@@ -147,25 +169,29 @@ static int allocate(void *self, struct disk_file *file, uint64_t len)
 static int sync_file(void *self, struct disk_file *file)
 {
     (void)self;
-    return fdatasync(file->fd) == 0 ? 0 : -errno; /* never repeated, also not on EINTR: what it lost stays lost */
+    disk_wait_begin();
+    return waited(fdatasync(file->fd)); /* never repeated, also not on EINTR: what it lost stays lost */
 }
 
 static int rename_file(void *self, const char *from, const char *to)
 {
     struct posix *posix = self;
-    return renameat(posix->directory, from, posix->directory, to) == 0 ? 0 : -errno;
+    disk_wait_begin();
+    return waited(renameat(posix->directory, from, posix->directory, to));
 }
 
 static int unlink_file(void *self, const char *name)
 {
     struct posix *posix = self;
-    return unlinkat(posix->directory, name, 0) == 0 ? 0 : -errno;
+    disk_wait_begin();
+    return waited(unlinkat(posix->directory, name, 0));
 }
 
 static int sync_directory(void *self)
 {
     struct posix *posix = self;
-    return fsync(posix->directory) == 0 ? 0 : -errno;
+    disk_wait_begin();
+    return waited(fsync(posix->directory));
 }
 
 static int list(void *self, int (*each)(void *arg, const char *name), void *arg)

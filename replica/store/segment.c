@@ -1,4 +1,5 @@
 /* segment.c - the files of the log: made ahead, full of written zeros, under consecutive numbers. */
+#include "replica/store/disk_wait.h"
 #include "replica/store/internal.h"
 
 #include <assert.h>
@@ -182,8 +183,10 @@ static int try_add_next(struct store *store)
     int code = ERR_OK;
     if (preparer->running)
         pthread_mutex_lock(&preparer->lock);
+    disk_wait_begin();
     while (preparer->making)
         pthread_cond_wait(&preparer->change, &preparer->lock);
+    disk_wait_end();
     if (preparer->have)
         next = preparer->spare;
     else

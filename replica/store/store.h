@@ -66,7 +66,7 @@ int store_append(struct store *store, uint64_t zxid, struct bytes entry);
 int store_sync(struct store *store);
 /* These three are store_sync in steps, of which the second may run in another thread. If the first returns ERR_OK, the
  * others must follow. Between them, store_sync, store_truncate, store_snapshot_done and store_close are forbidden, and
- * what is appended waits for the next sync. Without appended entries, the steps write a sector that changes nothing. */
+ * what is appended waits for the next sync. The first step needs an appended entry. */
 int store_sync_begin(struct store *store);
 void store_sync_work(struct store *store);
 int store_sync_end(struct store *store);

@@ -18,6 +18,9 @@ enum stage {
 
 enum { ZAB_PEERS = 2 * LIMIT_ENSEMBLE }; /* those listed, and those that are linked yet, or already */
 
+/* What the replicas compare (struct zab_progress). */
+enum figure { FIGURE_DELAY, FIGURE_SYNC, FIGURES };
+
 struct peer {
     uint32_t id;
     uint64_t tag;            /* of its data directory, since the link came up */
@@ -31,8 +34,9 @@ struct peer {
     bool suspected, wronged; /* of being down, since suspected_ms; wrongly so, lately at wronged_ms (patience.c) */
     uint64_t suspected_ms, wronged_ms;
     struct round_trip round_trip;
-    uint32_t sync_ms; /* This and the next are as it last said. */
+    uint32_t figures[FIGURES]; /* This and the next are as it last said. */
     bool stands_back;
+    bool is_older;                 /* as in ZAB_LINK_UP */
     bool is_slow_to, is_slow_from; /* Each direction of the link is measured by its sender. */
 
     /* The rest is the leader's. */
@@ -90,8 +94,9 @@ struct zab {
     uint64_t progress_ms; /* (running time, as all below) of the last progress in discovery and synchronisation */
 
     /* Slowness. */
-    uint32_t sync_ms, told_sync_ms; /* of this replica's disk; of a quorum, as the leader last said */
-    bool has_slower_disk;
+    struct zab_progress own;
+    uint32_t told[FIGURES];  /* of the best quorum, as the leader last said */
+    uint64_t sound_ping;     /* the last ping before this replica became slow */
     uint64_t served_ms;      /* when it last led or followed */
     uint64_t stands_back_ms; /* until then its links count as too slow to lead */
     uint64_t may_resign_ms, relinked_ms;

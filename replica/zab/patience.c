@@ -6,8 +6,8 @@
  * last twice as long; four times, if even then it happens twice within a short while. In calm times it becomes short
  * again. Safety never depends on it. Times are one's own running time.
  *
- * A distant peer may be silent for longer, because each lost packet stops its link for a round trip or more. If a
- * quorum cannot be had without a slow disk, all wait longer too (slowness.c). */
+ * A distant peer may be silent for longer, because each lost packet stops its link for a round trip or more. No figure
+ * from a disk lengthens a silence, because a replica that waits for its disk sends beacons. */
 #include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
@@ -34,7 +34,7 @@ uint64_t zab_silence_ms(const struct zab *zab)
 
 static uint64_t scaled_ms(const struct zab *zab, uint32_t usual_ms)
 {
-    return number_max((uint64_t)usual_ms * zab->patience, zab_disk_patience_ms(zab));
+    return number_max((uint64_t)usual_ms * zab->patience, ZAB_BUG(REMEMBERED_STALL) ? 6 * zab->own.sync_ms : 0);
 }
 
 uint64_t patience_silence_ms(const struct zab *zab, const struct peer *peer)
@@ -78,8 +78,21 @@ void patience_heard(struct zab *zab, struct peer *peer)
         zab->patience *= 2;
 }
 
+/* A peer of an older release is silent while it saves an epoch. Until the term has begun, only the end of its link
+ * therefore shows that it is down. */
+static void excuse_older_peers(struct zab *zab)
+{
+    FOR_PEERS (zab, peer) {
+        const bool is_awaited = zab->role == ZAB_LEADING ? peer->stage >= INVITED : peer->id == zab->leader;
+        if (peer->is_older && peer->linked && is_awaited && zab->phase != ZAB_BROADCAST &&
+            zab->run_ms - peer->heard_ms > 2 * (uint64_t)zab->timing.ping_ms)
+            peer->heard_ms = zab->progress_ms = zab->run_ms;
+    }
+}
+
 void patience_tick(struct zab *zab)
 {
+    excuse_older_peers(zab);
     if (zab->patience == 1 || zab->run_ms - zab->calm_ms < CALM_MS)
         return;
     zab->patience /= 2;

@@ -1,6 +1,6 @@
 /* slowness.c - keeps a replica with a slow disk or slow links from leading a quorum that would do better without it.
  *
- * The disks can be compared, because each replica reports the time of its syncs. The links between the followers carry
+ * The replicas can be compared, because each reports its progress. The links between the followers carry
  * nothing, so they cannot be compared. A leader with slow links therefore resigns on trial, and stands back for a
  * while. If all links are slow, soon too few candidates are left, and the leader of that moment stays.
  *
@@ -9,39 +9,74 @@
 #include "replica/zab/internal.h"
 
 enum {
-    /* A replica answers nothing while it saves an epoch or purges its log. That takes at most so many syncs. */
-    BLOCKING_SYNCS = 6,
     ABSTAIN_MS = 5000,       /* If the others elect nobody within this time, the slow replica is needed after all. */
     RELINK_MS = 3000,        /* A slow leader's links may be reset with its term, and are back within this time. */
     RESIGN_EVERY_MS = 60000, /* A slow leader that was needed tries again after this time. */
     STAND_BACK_MS = 300000,
 };
 
-/* --- disks --- */
+/* --- progress --- */
 
-void zab_set_disk(struct zab *zab, uint32_t sync_ms, bool is_slower)
+static bool is_there(const struct zab *zab, const struct peer *peer)
 {
-    zab->sync_ms = sync_ms;
-    zab->has_slower_disk = is_slower;
+    const bool relinks = zab->role == ZAB_LOOKING && zab->run_ms < zab->relinked_ms;
+    return peer_counts(zab, peer) || (relinks && peer->voter && zab->run_ms - peer->heard_ms < ABSTAIN_MS);
 }
 
-/* A follower does not hear from the other followers, so it takes the figure from its leader's pings. */
-uint32_t zab_quorum_sync_ms(const struct zab *zab)
+/* Returns the figure of the best quorum. A follower does not hear the other followers, so its leader tells it. */
+static uint64_t best_quorum_ms(const struct zab *zab, enum figure figure, uint64_t own_ms)
 {
     if (zab->role == ZAB_FOLLOWING && zab->phase == ZAB_BROADCAST)
-        return zab->told_sync_ms;
-    struct tally tally = {.self = self_counts(zab) ? UINT64_MAX - zab->sync_ms : 0};
+        return zab->told[figure];
+    struct tally tally = {.self = self_counts(zab) ? UINT64_MAX - own_ms : 0};
     FOR_CONST_PEERS (zab, peer)
-        tally.peers[peer - zab->peers] = peer_counts(zab, peer) ? UINT64_MAX - peer->sync_ms : 0;
+        tally.peers[peer - zab->peers] = is_there(zab, peer) ? UINT64_MAX - peer->figures[figure] : 0;
     const uint64_t reached = quorum_reached(zab, &tally);
-    return reached != 0 ? (uint32_t)(UINT64_MAX - reached) : zab->sync_ms;
+    return reached != 0 ? UINT64_MAX - reached : own_ms;
 }
 
-/* The others may have just met the same slow storage, and cannot say so before their sync has ended. */
-uint64_t zab_disk_patience_ms(const struct zab *zab)
+static bool is_outdone_with(const struct zab *zab, uint32_t delay_ms)
 {
-    const uint64_t sync_ms = number_max(zab->sync_ms, zab_quorum_sync_ms(zab));
-    return ZAB_BUG(NO_TIME_FOR_DISKS) ? 0 : BLOCKING_SYNCS * number_min(sync_ms, LIMIT_SYNC_MS);
+    return delay_ms >= SLOWER_MS && delay_ms / SLOWER_TIMES > best_quorum_ms(zab, FIGURE_DELAY, delay_ms);
+}
+
+bool zab_is_outdone(const struct zab *zab)
+{
+    return is_outdone_with(zab, zab->own.delay_ms);
+}
+
+bool zab_syncs_slower(const struct zab *zab, uint64_t sync_ms)
+{
+    return sync_ms / SLOWER_TIMES > best_quorum_ms(zab, FIGURE_SYNC, sync_ms);
+}
+
+/* A sync that hangs counts like silence, whichever thread waits for it. The average would take a second to show it. */
+static bool is_too_slow(const struct zab *zab)
+{
+    const uint64_t syncing_ms = zab->own.syncing_ms;
+    return zab_is_outdone(zab) ||
+           (syncing_ms > 0 && syncing_ms >= patience_longest_ms(zab) && zab_syncs_slower(zab, syncing_ms));
+}
+
+/* A leader cannot resign while its loop waits, so it falls silent. Before its term has begun, the others have had no
+ * sync with which its wait could be compared. */
+bool zab_is_worth_waiting_for(const struct zab *zab, uint32_t delay_ms, uint64_t waited_ms)
+{
+    if (waited_ms >= LIMIT_DISK_WAIT_MS || ZAB_BUG(NO_TIME_FOR_DISKS))
+        return false;
+    if (zab->role != ZAB_LEADING)
+        return true;
+    return zab->phase == ZAB_BROADCAST ? !zab_syncs_slower(zab, waited_ms) : !is_outdone_with(zab, delay_ms);
+}
+
+/* No phase of an election times out while the replica waits for its own disk. */
+void zab_set_progress(struct zab *zab, const struct zab_progress *progress)
+{
+    if (!is_too_slow(zab))
+        zab->sound_ping = zab->ping;
+    zab->own = *progress;
+    if (progress->syncing_ms > 0 && progress->syncing_ms < LIMIT_DISK_WAIT_MS)
+        zab->progress_ms = zab->run_ms;
 }
 
 /* --- links --- */
@@ -72,29 +107,39 @@ bool zab_had_slow_links(const struct zab *zab)
 
 /* --- messages --- */
 
-static bool stands_back(const struct zab *zab)
+static uint32_t told_ms(const struct zab *zab, enum figure figure, uint64_t own_ms)
 {
-    return zab->has_slower_disk || zab_had_slow_links(zab);
+    return (uint32_t)number_min(best_quorum_ms(zab, figure, own_ms), UINT32_MAX);
 }
 
 void slowness_send(const struct zab *zab, const struct peer *peer, struct zab_message *message)
 {
-    if (message->kind == ZAB_PING)
-        message->sync_ms = zab_quorum_sync_ms(zab);
+    if (message->kind == ZAB_PING) {
+        message->delay_ms = told_ms(zab, FIGURE_DELAY, zab->own.delay_ms);
+        message->sync_ms = told_ms(zab, FIGURE_SYNC, zab->own.sync_ms);
+    }
     if (message->kind != ZAB_VOTE && message->kind != ZAB_PONG)
         return;
-    message->sync_ms = zab->sync_ms;
-    message->stands_back = stands_back(zab);
+    message->stands_back = is_too_slow(zab) || zab_had_slow_links(zab);
     message->slow_link = peer->is_slow_to;
+}
+
+/* An older release reports only the time of a sync, and only in VOTE, PING and PONG. */
+static void take_figures(uint32_t figures[FIGURES], const struct peer *peer, const struct zab_message *message)
+{
+    figures[FIGURE_DELAY] = peer->is_older ? message->sync_ms : message->delay_ms;
+    figures[FIGURE_SYNC] = message->sync_ms;
 }
 
 void slowness_receive(struct zab *zab, struct peer *peer, const struct zab_message *message)
 {
+    const bool describes_peer = message->kind == ZAB_VOTE || message->kind == ZAB_PONG;
     if (message->kind == ZAB_PING && peer->id == zab->leader)
-        zab->told_sync_ms = message->sync_ms;
-    if (message->kind != ZAB_VOTE && message->kind != ZAB_PONG)
+        take_figures(zab->told, peer, message);
+    else if (describes_peer || (!peer->is_older && message->kind != ZAB_PING && message->kind != ZAB_ENTRIES))
+        take_figures(peer->figures, peer, message);
+    if (!describes_peer)
         return;
-    peer->sync_ms = message->sync_ms;
     peer->stands_back = message->stands_back;
     peer->is_slow_from = message->slow_link;
 }
@@ -104,19 +149,17 @@ void slowness_receive(struct zab *zab, struct peer *peer, const struct zab_messa
 static bool others_suffice(const struct zab *zab)
 {
     struct tally tally = {0};
-    const bool relinks = zab->role == ZAB_LOOKING && zab->run_ms < zab->relinked_ms;
-    FOR_CONST_PEERS (zab, peer) {
-        const bool is_there =
-            peer_counts(zab, peer) || (relinks && peer->voter && zab->run_ms - peer->heard_ms < ABSTAIN_MS);
-        tally.peers[peer - zab->peers] = is_there && !peer->stands_back;
-    }
+    FOR_CONST_PEERS (zab, peer)
+        tally.peers[peer - zab->peers] = is_there(zab, peer) && !peer->stands_back;
     return quorum_reached(zab, &tally) > 0;
 }
 
+/* The others may have met the same stall, so a quorum must have answered since this replica became slow. */
 bool slowness_resigns(struct zab *zab)
 {
+    const bool is_slow = is_too_slow(zab) && quorum_pong(zab) > zab->sound_ping;
     if (zab->run_ms < zab->may_resign_ms || ZAB_BUG(SLOW_LEADER_STAYS) ||
-        (!zab->has_slower_disk && !has_slow_links(zab)) || !others_suffice(zab))
+        !(is_slow || (has_slow_links(zab) && others_suffice(zab))))
         return false;
     zab->may_resign_ms = zab->run_ms + RESIGN_EVERY_MS;
     zab->served_ms = zab->run_ms;
@@ -126,14 +169,16 @@ bool slowness_resigns(struct zab *zab)
 /* The followers may have left before the leader could resign. */
 void slowness_step_down(struct zab *zab)
 {
-    if (!has_slow_links(zab) && !zab->has_slower_disk)
+    const bool is_slow = is_too_slow(zab);
+    if (!has_slow_links(zab) && !is_slow)
         return;
     zab->relinked_ms = zab->run_ms + RELINK_MS;
-    if (!zab->has_slower_disk)
+    if (!is_slow)
         zab->stands_back_ms = zab->run_ms + STAND_BACK_MS;
 }
 
 bool slowness_abstains(const struct zab *zab)
 {
-    return stands_back(zab) && zab->run_ms - zab->served_ms < ABSTAIN_MS && others_suffice(zab);
+    return zab->run_ms - zab->served_ms < ABSTAIN_MS &&
+           (is_too_slow(zab) || (zab_had_slow_links(zab) && others_suffice(zab)));
 }

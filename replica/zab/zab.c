@@ -287,6 +287,8 @@ static void tick(struct zab *zab)
     patience_tick(zab);
     if (zab->phase == ZAB_BROADCAST)
         zab->served_ms = zab->run_ms;
+    if (zab->phase == ZAB_BROADCAST && zab->role == ZAB_FOLLOWING)
+        zab->may_resign_ms = 0; /* The others have shown that they can do without this replica. */
     if (!zab->started) {
         zab->started = true;
         election_start(zab);
@@ -311,12 +313,13 @@ static void link_down(struct zab *zab, struct peer *peer)
     election_unlinked(zab, peer);
 }
 
-static void link_up(struct zab *zab, struct peer *peer, uint64_t tag)
+static void link_up(struct zab *zab, struct peer *peer, const struct zab_event *event)
 {
     link_down(zab, peer); /* one that is up already was reset */
     peer->linked = true;
     peer->spoke = peer->is_slow_from = false;
-    peer->tag = tag;
+    peer->tag = event->token;
+    peer->is_older = event->is_older;
     round_trip_new_link(&peer->round_trip);
     patience_heard(zab, peer);
     election_linked(zab, peer);
@@ -417,7 +420,7 @@ static void heard(struct zab *zab, struct peer *peer)
 {
     if (peer->linked)
         patience_heard(zab, peer);
-    if (zab->role == ZAB_FOLLOWING && zab->leader == peer->id && !ZAB_BUG(ONLY_WHOLE_ENTRIES))
+    if ((zab->role == ZAB_LEADING || zab->leader == peer->id) && !ZAB_BUG(ONLY_WHOLE_ENTRIES))
         zab->progress_ms = zab->run_ms;
 }
 
@@ -427,7 +430,7 @@ static void about_peer(struct zab *zab, const struct zab_event *event)
     if (peer == NULL)
         return; /* a stranger that has gone */
     if (event->kind == ZAB_LINK_UP)
-        link_up(zab, peer, event->token);
+        link_up(zab, peer, event);
     else if (event->kind == ZAB_LINK_DOWN)
         link_down(zab, peer);
     else if (event->kind == ZAB_RECEIVE)

@@ -74,7 +74,7 @@ enum zab_event_kind {
     ZAB_NAMED = 10,        /* an entry naming this replica's incarnation is committed and applied: it may vote */
     ZAB_PURGED = 11,       /* zxid: the log begins after it now; peers behind it need a snapshot. (A peer being fed from
                               there: the caller resets its link) */
-    ZAB_HEARD = 12,        /* peer: something else came from it (a piece of bulk data): it is alive and gets on */
+    ZAB_HEARD = 12,        /* peer: something else came from it (a piece of bulk data, a beacon): it is alive */
 };
 
 struct zab_event {
@@ -84,6 +84,7 @@ struct zab_event {
     uint64_t zxid, token;
     const struct zab_message *message;
     bool commits_early; /* A leader may let followers apply these entries before it has their ACK (early.c). */
+    bool is_older;      /* ZAB_LINK_UP: the peer is of a release that sends no beacons and reports no delay. */
 };
 
 /* --- actions --- */
@@ -203,13 +204,20 @@ void zab_snapshot_begun(struct zab *zab, uint32_t peer, uint64_t zxid, struct za
 
 /* --- slow disks and links (slowness.c). The caller measures them --- */
 
-/* `is_slower`: the disk has been much slower than those of a quorum for a while. */
-void zab_set_disk(struct zab *zab, uint32_t sync_ms, bool is_slower);
+struct zab_progress {
+    uint32_t delay_ms;   /* for how long this replica's work waits (replica/runtime/core/progress.h) */
+    uint64_t sync_ms;    /* the time of its last sync, or of the present one if that is longer already */
+    uint64_t syncing_ms; /* for how long the present sync has lasted; 0: there is none */
+};
+/* The caller also puts its newest delay_ms and sync_ms into each message that it sends, except a PING. */
+void zab_set_progress(struct zab *zab, const struct zab_progress *progress);
 void zab_set_slow_link(struct zab *zab, uint32_t id, bool is_slow);
-/* Returns the time in which the fastest quorum syncs. */
-uint32_t zab_quorum_sync_ms(const struct zab *zab);
-/* Returns for how long a peer may stand still because of its disk. */
-uint64_t zab_disk_patience_ms(const struct zab *zab);
+/* Returns whether a quorum has much less delay than this replica. */
+bool zab_is_outdone(const struct zab *zab);
+/* Returns whether a quorum needs much less time for a sync than this. */
+bool zab_syncs_slower(const struct zab *zab, uint64_t sync_ms);
+/* Returns whether a replica with this delay should send a beacon, after its loop has waited so long for the disk. */
+bool zab_is_worth_waiting_for(const struct zab *zab, uint32_t delay_ms, uint64_t waited_ms);
 /* Returns whether this replica has lately resigned because of its links. */
 bool zab_had_slow_links(const struct zab *zab);
 

@@ -132,10 +132,16 @@ struct timespec clock_wall(void)
     return (struct timespec){clock_wall_ns() / NS_PER_S, clock_wall_ns() % NS_PER_S};
 }
 
-/* Only calls that wait for the client thread use it, and a simulated process must not wait. */
+/* Only threads that wait use these two, and a simulated process must not wait. */
 struct timespec clock_at_ms(uint64_t ms)
 {
     (void)ms;
+    abort();
+}
+
+void condition_init(pthread_cond_t *condition)
+{
+    (void)condition;
     abort();
 }
 

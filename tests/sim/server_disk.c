@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "replica/runtime/ensemble/stand_in.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/wrap.h"
 
@@ -14,6 +15,19 @@ WRAP(store_open);
 WRAP(store_append);
 WRAP(store_truncate);
 WRAP(store_set_epochs);
+
+/* --- waiting --- */
+
+void server_wait(struct server *server, uint64_t for_us)
+{
+    enum { LOOK_US = ZAB_PING_MS * MS };
+    for (uint64_t waited_us = LOOK_US; waited_us <= for_us; waited_us += LOOK_US) {
+        process_block(&server->process, LOOK_US);
+        if (server->life != 0 && !server->dead)
+            stand_in_act(server->replica, waited_us / MS);
+    }
+    process_block(&server->process, for_us % LOOK_US);
+}
 
 /* --- the calls that change the disk --- */
 
@@ -51,7 +65,7 @@ static int sync_directory(void *self)
 {
     struct server *server = server_running();
     if (server->cluster->options.slow && !server->in_worker)
-        process_block(&server->process, server->slow_us);
+        server_wait(server, server->slow_us);
     return server_has_effect(server) ? server->interface.sync_directory(self) : -EIO;
 }
 
@@ -73,7 +87,7 @@ static int sync_file(void *self, struct disk_file *file)
     if (PLANTED(SNAPSHOT_NOT_DURABLE) && server->replica && server->replica->ensemble.install.writer)
         return 0;
     if (!server->in_worker)
-        process_block(&server->process, server->sync_us + slowness_us(server));
+        server_wait(server, server->sync_us + slowness_us(server));
     if (!server->in_worker && server->slow_us)
         network_end_stalls(server->cluster, server->index);
     return server->interface.sync(self, file);

@@ -100,6 +100,8 @@ void loop_run(struct server *server); /* runs what is due, and plans the next ca
 void loop_readable(struct server *server, uint64_t delay_us);
 
 /* server_disk.c */
+/* Lets the loop wait for the disk, and does the work of the stand-in thread meanwhile. */
+void server_wait(struct server *server, uint64_t for_us);
 void log_follow(struct server *server); /* drops from `log` what the store has cut or purged */
 int log_read(struct server *server);    /* fills `log` from the store; ERR_OK or the store's error */
 

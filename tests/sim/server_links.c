@@ -382,12 +382,13 @@ struct link_load mesh_load(const struct mesh *mesh, uint32_t peer)
     return carrier_load(mesh->server->cluster, mesh->server->index, machine_of(mesh, peer));
 }
 
-void mesh_set_patience(struct mesh *mesh, uint64_t patience_ms)
+void mesh_send_beacons(struct mesh *mesh)
 {
-    for (unsigned i = 0; i < SERVERS_MAX; i++) {
-        struct link *link = carrier_link(mesh->server->cluster, mesh->server->index, i);
-        if (link)
-            link_set_patience(link, patience_ms);
+    struct server *server = mesh->server;
+    for (unsigned i = 0; i < SERVERS_MAX && !server->dead; i++) {
+        struct link *link = carrier_link(server->cluster, server->index, i);
+        if (link && network_up(server->cluster, server->index, i))
+            link_send_beacon(link);
     }
 }
 

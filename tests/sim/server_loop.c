@@ -123,7 +123,7 @@ void uv_sem_wait(uv_sem_t *semaphore)
     const bool is_sync = semaphore == &server->replica->log_sync.done;
     const uint64_t now_us = number_max(server->cluster->now_us, server->process.blocked_us);
     if (is_sync && !server->dead && loop->sync.done_us > now_us)
-        process_block(&server->process, loop->sync.done_us - now_us);
+        server_wait(server, loop->sync.done_us - now_us);
     finish_work(server, is_sync ? &loop->sync : &loop->snapshot);
 }
 

@@ -40,6 +40,7 @@ void sample_zab(struct peer_sample *sample, enum zab_message_kind kind, struct z
         .sent_ms = random_number(sample),
         .echo_ms = random_number(sample),
         .sync_ms = (uint32_t)random_number(sample),
+        .delay_ms = (uint32_t)random_number(sample),
         .stands_back = random_number(sample) % 2,
         .slow_link = random_number(sample) % 2,
     };
@@ -61,6 +62,7 @@ static void sample_hello(struct peer_sample *sample, struct peer_hello *hello)
     hello->last_zxid = random_number(sample);
     hello->adopts = random_number(sample) % 2 == 1;
     hello->recovers = random_number(sample) % 2 == 1;
+    hello->sends_beacons = random_number(sample) % 2 == 1;
 }
 
 static void sample_entries(struct peer_sample *sample, struct peer_entries *entries)
@@ -156,7 +158,7 @@ static void print_zab(FILE *to, const struct zab_message *zab)
     fprintf(to, " vote %u %u %" PRIu64 " %d %d", zab->vote.leader, zab->vote.epoch, zab->vote.zxid, zab->fresh,
             zab->sync);
     fprintf(to, " at %" PRIu64 " %" PRIu64, zab->sent_ms, zab->echo_ms);
-    fprintf(to, " slow %" PRIu32 " %d %d", zab->sync_ms, zab->stands_back, zab->slow_link);
+    fprintf(to, " slow %" PRIu32 " %" PRIu32 " %d %d", zab->sync_ms, zab->delay_ms, zab->stands_back, zab->slow_link);
     fprintf(to, " of %" PRIu64 " %" PRIu64 " %" PRIu64 " %u\n", zab->previous, zab->first, zab->last, zab->count);
 }
 
@@ -168,8 +170,8 @@ static void print_hello(FILE *to, const struct peer_hello *hello)
     print_bytes(to, hello->members);
     print_bytes(to, hello->version);
     print_bytes(to, hello->list);
-    fprintf(to, " %" PRIu64 " %u %" PRIu64 " %d %d", hello->list_zxid, hello->leader, hello->last_zxid, hello->adopts,
-            hello->recovers);
+    fprintf(to, " %" PRIu64 " %u %" PRIu64 " %d %d %d", hello->list_zxid, hello->leader, hello->last_zxid,
+            hello->adopts, hello->recovers, hello->sends_beacons);
 }
 
 static void print_entries(FILE *to, const struct peer_entries *entries)

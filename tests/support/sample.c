@@ -490,6 +490,7 @@ static void sample_status(struct sample *sample, struct message_status *to)
         member->role = sample_bytes(sample, LIMIT_TEXT_BYTES);
         member->tree_room_bytes = number(sample);
         member->slow = (uint32_t)number(sample);
+        member->delay_ms = (uint32_t)number(sample);
         member->address = sample_bytes(sample, LIMIT_TEXT_BYTES);
         member->zxid = number(sample);
         member->lag = (int64_t)number(sample);

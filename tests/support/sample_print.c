@@ -422,6 +422,7 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].state_version_max);
         PRINT(members[i].tree_room_bytes);
         PRINT(members[i].slow);
+        PRINT(members[i].delay_ms);
     }
 }
 

@@ -67,6 +67,9 @@ static void print_slow(FILE *to, const struct message_member *member)
     if (member->slow & MEMBER_SLOW_LINKS)
         fprintf(to, "the link of replica %" PRIu32 " is slow%s\n", member->id,
                 member->slow & MEMBER_RESIGNED ? ", so it has stopped leading" : "");
+    if (member->slow & MEMBER_STALLED)
+        fprintf(to, "replica %" PRIu32 " is stalled: %s\n", member->id,
+                member->slow & MEMBER_LAGS ? "a majority is far ahead" : "no write ends");
 }
 
 void status_print_members(FILE *to, const struct message_status *status)

@@ -14,14 +14,14 @@ static size_t count_reachable(const struct message_status *status)
     return count;
 }
 
-/* A replica hears from its leader every few milliseconds, so a leader that is reported as reachable has just
- * answered. */
-static bool leader_answers(const struct message_status *status)
+/* A replica hears from its leader every few milliseconds, so a leader that is reported as reachable has just answered.
+ * Returns NULL if there is no such leader. */
+static const struct message_member *find_leader(const struct message_status *status)
 {
     for (size_t i = 0; i < status->member_count; i++)
-        if (status->members[i].id == status->leader)
-            return status->members[i].reachable;
-    return false;
+        if (status->members[i].id == status->leader && status->members[i].reachable)
+            return &status->members[i];
+    return NULL;
 }
 
 static int tell_healthy(const struct tool *tool, const struct message_status *status)
@@ -54,7 +54,11 @@ int command_health(struct tool *tool, int count, char **words)
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
     bool answered = code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY;
-    if (answered && leader_answers(&message.status)) {
+    const struct message_member *leader = answered ? find_leader(&message.status) : NULL;
+    if (leader && (leader->slow & MEMBER_STALLED)) {
+        snprintf(text, sizeof text, "replica %u leads, but no write ends", leader->id);
+        code = tell_unhealthy(tool, text);
+    } else if (leader) {
         code = tell_healthy(tool, &message.status);
     } else if (code == EXIT_DONE) {
         if (answered)

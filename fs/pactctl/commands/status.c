@@ -10,13 +10,14 @@
 static json_t *member_json(const struct message_member *member)
 {
     json_t *lag = member->lag < 0 ? json_null() : json_integer(member->lag);
-    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b}", "id", (json_int_t)member->id, "role",
+    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b,s:I,s:b}", "id", (json_int_t)member->id, "role",
                      json_text(member->role.at, member->role.len), "address",
                      json_text(member->address.at, member->address.len), "zxid", (json_int_t)member->zxid, "lag", lag,
                      "reachable", member->reachable, "state_version_max", (json_int_t)member->state_version_max,
                      "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote,
                      "slow_disk", (member->slow & MEMBER_SLOW_DISK) != 0, "slow_link",
-                     (member->slow & MEMBER_SLOW_LINKS) != 0);
+                     (member->slow & MEMBER_SLOW_LINKS) != 0, "delay_ms", (json_int_t)member->delay_ms, "stalled",
+                     (member->slow & MEMBER_STALLED) != 0);
 }
 
 static void print_json(const struct message_status *status)
@@ -36,6 +37,14 @@ static void print_json(const struct message_status *status)
                          "state_version", (json_int_t)status->state_version, "uptime_ms", (json_int_t)status->uptime_ms,
                          "version", json_text(status->version.at, status->version.len), "notice",
                          json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0));
+}
+
+static void print_delays(const struct message_status *status)
+{
+    fputs("delay    ", stdout);
+    for (size_t i = 0; i < status->member_count; i++)
+        printf("%s %u ms at %u", i > 0 ? "," : "", status->members[i].delay_ms, status->members[i].id);
+    putchar('\n');
 }
 
 static void print_text(const struct message_status *status)
@@ -59,6 +68,7 @@ static void print_text(const struct message_status *status)
            (unsigned long long)status->mounts);
     printf("disk      %llu bytes of log, snapshot at 0x%llx\n", (unsigned long long)status->log_bytes,
            (unsigned long long)status->snapshot_zxid);
+    print_delays(status);
     printf("replica   %u, version %.*s, state version %u, up %.1f s\n\n", status->replica, (int)status->version.len,
            (const char *)status->version.at, status->state_version, (double)status->uptime_ms / 1000);
     status_print_members(stdout, status);

@@ -32,6 +32,8 @@ enum frame_type {
     FRAME_BATCH = 9, /* several whole ordinary messages, each after its length in 4 bytes; `rest` is 0 */
 };
 
+enum { FRAME_BEACON = 1 }; /* the `rest` of a FRAME_PING from link_send_beacon */
+
 enum {
     FRAME_HEADER_BYTES = 32,
     FRAME_TAG_BYTES = 16,

@@ -116,17 +116,13 @@ struct link_load link_load(const struct link *link)
                               number_max(outbox_waiting_ms(&link->outbox, link->heard_ms), carrier_ms),
                               carrier_ms,
                               is_arriving ? link->heard_ms - link->inbox.begun_ms : 0,
-                              number_min(ordinary->empty_ms, urgent->empty_ms)};
+                              number_min(ordinary->empty_ms, urgent->empty_ms),
+                              link->beacons};
 }
 
 void link_begin_thin(struct link *link)
 {
     window_make_thin(&link->outbox.lanes[0].window);
-}
-
-void link_set_patience(struct link *link, uint64_t patience_ms)
-{
-    link->patience_ms = patience_ms;
 }
 
 /* --- sending --- */
@@ -211,6 +207,12 @@ int link_send_urgent(struct link *link, const void *message, size_t len, uint64_
 {
     assert(len <= LIMIT_URGENT_BYTES);
     return send_on(link, true, message, len, now_ms);
+}
+
+void link_send_beacon(struct link *link)
+{
+    if (link->state == LINK_UP)
+        link_transmit(link, FRAME_PING, NULL, 0, FRAME_BEACON);
 }
 
 /* --- up and down --- */
@@ -351,7 +353,7 @@ static uint64_t tick_opening(struct link *link)
 /* The limit of silence; a client whose CONFIRM was perhaps lost waits no longer than for a handshake. */
 static uint64_t silence_limit_ms(const struct link *link)
 {
-    return link->heard ? LINK_SILENCE_MS + link->patience_ms : LINK_HANDSHAKE_MS;
+    return link->heard ? LINK_SILENCE_MS : LINK_HANDSHAKE_MS;
 }
 
 static uint64_t tick_up(struct link *link)

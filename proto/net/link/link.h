@@ -151,12 +151,13 @@ struct link_load {
     uint64_t delay_ms, carrier_ms;
     uint64_t arriving_ms; /* For how long the pieces of an incomplete message had been coming then. */
     uint64_t empty_ms;    /* The shortest round trip since the link came up; UINT32_MAX: none is known. */
+    uint64_t beacons;     /* It counts the beacons that have come, and never falls. */
 };
 struct link_load link_load(const struct link *link);
 /* Sends only a little until the rate is known, so that heartbeats pass on any link. That costs a fast link three round
  * trips. */
 void link_begin_thin(struct link *link);
-/* Lets the other end be silent for so much longer than LINK_SILENCE_MS. */
-void link_set_patience(struct link *link, uint64_t patience_ms);
+/* Says that this end lives, although it reads nothing just now. An older release takes the beacon for a ping. */
+void link_send_beacon(struct link *link);
 
 #endif

@@ -47,10 +47,9 @@ struct link {
     struct seal_keys shaking_seal; /* replica */
     uint64_t shaking_since_ms, hello_due_ms, hello_delay_ms;
 
-    uint64_t received_bytes; /* as in struct link_load */
+    uint64_t received_bytes, beacons; /* as in struct link_load */
     uint64_t now_ms, ticked_ms, last_sent_ms, heard_ms;
-    uint64_t patience_ms; /* as in link_set_patience */
-    uint64_t silent_ms;   /* of own running time, since anything valid came */
+    uint64_t silent_ms; /* of own running time, since anything valid came */
 };
 
 /* Seals and sends one frame of the link that is up. */

@@ -266,7 +266,10 @@ static void receive_sealed(struct link *link, const struct frame *frame, const u
     link->received = frame->sequence;
     link->silent_ms = 0;
     link->heard = true;
-    link->heard_ms = link->now_ms;
+    if (frame->type == FRAME_PING && frame->rest == FRAME_BEACON)
+        link->beacons++; /* The sender acknowledges nothing meanwhile, which is not the link's fault. */
+    else
+        link->heard_ms = link->now_ms;
     if (credit(link, frame->acknowledged))
         dispatch_frame(link, frame, body, len - FRAME_HEADER_BYTES - FRAME_TAG_BYTES);
 }

@@ -4,58 +4,47 @@
 
 #include "proto/base/number.h"
 #include "replica/runtime/core/runtime.h"
+#include "replica/store/disk_wait.h"
 
 enum {
     NS_PER_MS = 1000000,
-    LOOP_MS = 25,        /* A longer sync would hold up a ping. */
-    WORKER_TIMES = 20,   /* Slow syncs come in spells, so the worker goes on for this multiple of their time. */
-    PROBE_TIMES = 8,     /* An idle disk rests for this multiple of its sync's time, and longer with each probe. */
-    PROBE_SOON_MS = 500, /* A disk that seems slower than the others is tried again before its replica resigns. */
-    PROBE_LATEST_MS = 60000,
+    LOOP_MS = 25,      /* A longer sync would hold up a ping. */
+    WORKER_TIMES = 20, /* Slow syncs come in spells, so the worker goes on for this multiple of their time. */
 };
 
 /* --- measuring --- */
 
-void log_sync_note(struct log_sync *sync, uint64_t took_ms)
-{
-    sync->took_ms = took_ms;
-    sync->ended_ms = clock_ms();
-    if (took_ms >= LOOP_MS)
-        sync->by_worker_ms = number_max(sync->by_worker_ms, sync->ended_ms + WORKER_TIMES * took_ms);
-}
-
 static void note_log_sync(struct replica *replica, uint64_t took_ns)
 {
-    log_sync_note(&replica->log_sync, took_ns / NS_PER_MS);
-    if (replica->log_sync.probes == 0)
-        histogram_add(&replica->syncs, took_ns);
-    slow_note(&replica->slow_syncs, took_ns, replica->log_sync.ended_ms);
+    struct log_sync *sync = &replica->log_sync;
+    sync->before_ms = sync->took_ms;
+    sync->took_ms = took_ns / NS_PER_MS;
+    sync->ended_ms = clock_ms();
+    if (sync->took_ms >= LOOP_MS)
+        sync->by_worker_ms = number_max(sync->by_worker_ms, sync->ended_ms + WORKER_TIMES * sync->took_ms);
+    histogram_add(&replica->syncs, took_ns);
+    slow_note(&replica->slow_syncs, took_ns, sync->ended_ms);
 }
 
-uint32_t log_sync_ms(const struct log_sync *sync)
+uint64_t log_sync_age_ms(const struct log_sync *sync)
 {
-    const uint64_t so_far_ms = sync->state == LOG_SYNC_WORKING ? (clock_ns() - sync->begun_ns) / NS_PER_MS : 0;
-    return (uint32_t)number_min(number_max(sync->took_ms, so_far_ms), UINT32_MAX);
+    return sync->state == LOG_SYNC_WORKING ? (clock_ns() - sync->begun_ns) / NS_PER_MS : 0;
 }
 
-bool log_sync_is_slower(const struct replica *replica)
+static bool is_remembered(const struct log_sync *sync)
 {
-    const uint32_t own_ms = log_sync_ms(&replica->log_sync);
-    return own_ms >= SLOWER_DISK_MS && own_ms / SLOWER_DISK_TIMES > zab_quorum_sync_ms(replica->ensemble.zab);
+    return sync->state == LOG_SYNC_WORKING || clock_ms() - sync->ended_ms < SLOW_SHOWN_MS;
 }
 
-void log_sync_tell_zab(struct replica *replica)
+uint64_t log_sync_ms(const struct log_sync *sync)
 {
-    zab_set_disk(replica->ensemble.zab, log_sync_ms(&replica->log_sync), replica->ensemble.slow.slower_disk.holds);
+    return is_remembered(sync) ? number_max(sync->took_ms, log_sync_age_ms(sync)) : 0;
 }
 
-static bool needs_probe(const struct replica *replica)
+uint64_t log_sync_usual_ms(const struct log_sync *sync)
 {
-    const struct log_sync *sync = &replica->log_sync;
-    if (sync->took_ms < LOOP_MS || replica->full || replica->ensemble.install.peer)
-        return false;
-    const uint64_t rest_ms = number_min(PROBE_TIMES * sync->took_ms * (1 + (uint64_t)sync->probes), PROBE_LATEST_MS);
-    return clock_ms() >= sync->ended_ms + (log_sync_is_slower(replica) ? PROBE_SOON_MS : rest_ms);
+    const uint64_t age_ms = log_sync_age_ms(sync);
+    return age_ms >= LIMIT_SLOW_MS ? age_ms : is_remembered(sync) ? number_min(sync->took_ms, sync->before_ms) : 0;
 }
 
 /* --- the worker --- */
@@ -100,7 +89,9 @@ int log_sync_wait(struct replica *replica)
     struct log_sync *sync = &replica->log_sync;
     if (sync->state == LOG_SYNC_WORKING) {
         sync->state = LOG_SYNC_AWAITED;
+        disk_wait_begin();
         uv_sem_wait(&sync->done);
+        disk_wait_end();
     } else if (sync->state == LOG_SYNC_WORKED) {
         sync->state = LOG_SYNC_IDLE;
     } else {
@@ -125,7 +116,6 @@ int log_sync_all(struct replica *replica)
         return code;
     const uint64_t from_ns = clock_ns();
     code = store_sync(replica->store);
-    replica->log_sync.probes = 0;
     note_log_sync(replica, clock_ns() - from_ns);
     return code;
 }
@@ -134,8 +124,7 @@ int log_sync_turn(struct replica *replica)
 {
     struct log_sync *sync = &replica->log_sync;
     const int code = sync->state == LOG_SYNC_WORKED ? log_sync_wait(replica) : ERR_OK;
-    if (code != ERR_OK || sync->state != LOG_SYNC_IDLE || (!has_unsynced(replica) && !needs_probe(replica)))
+    if (code != ERR_OK || sync->state != LOG_SYNC_IDLE || !has_unsynced(replica))
         return code;
-    sync->probes = has_unsynced(replica) ? 0 : sync->probes + 1;
     return sync->took_ms >= LOOP_MS || clock_ms() < sync->by_worker_ms ? start_sync(replica) : log_sync_all(replica);
 }

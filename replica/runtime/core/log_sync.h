@@ -26,27 +26,25 @@ struct log_sync { /* Zero-initialise. */
     uint64_t begun_ns;     /* of the worker's sync */
     uint64_t worked_ns;    /* The worker sets it. */
     uint64_t took_ms;      /* by the last sync */
+    uint64_t before_ms;    /* by the sync before that */
     uint64_t ended_ms;     /* of the last sync */
     uint64_t by_worker_ms; /* Until then the worker syncs, although the last sync was fast. */
-    unsigned probes;       /* Syncs without entries since the last sync with entries. */
 };
 
 /* These return ERR_OK, or the store's error. */
 /* Makes all that was appended durable, and waits for that. */
 int log_sync_all(struct replica *replica);
-/* Does the same on a fast disk. Otherwise it only starts a sync, whose end causes a turn. A slow disk is also synced
- * now and then without entries, which shows when it has recovered. */
+/* Does the same on a fast disk. Otherwise it only starts a sync, whose end causes a turn. */
 int log_sync_turn(struct replica *replica);
 /* Waits for the worker's sync, if there is one. */
 int log_sync_wait(struct replica *replica);
 
-/* Takes the time of a sync of another file than the log. */
-void log_sync_note(struct log_sync *sync, uint64_t took_ms);
-/* Returns the time of the last sync, or of the present one if that is longer already. */
-uint32_t log_sync_ms(const struct log_sync *sync);
-/* Returns whether a quorum has much faster disks at this moment. */
-bool log_sync_is_slower(const struct replica *replica);
-/* Gives Zab the time of a sync, from which Zab derives its timeouts. */
-void log_sync_tell_zab(struct replica *replica);
+/* Returns for how long the worker's sync has lasted, or 0 if there is none. */
+uint64_t log_sync_age_ms(const struct log_sync *sync);
+/* These two forget a sync after SLOW_SHOWN_MS. The first returns the time of the last sync, or of the present one if
+ * that is longer already. The second overlooks one slow sync, unless that sync still runs and has exceeded
+ * LIMIT_SLOW_MS. */
+uint64_t log_sync_ms(const struct log_sync *sync);
+uint64_t log_sync_usual_ms(const struct log_sync *sync);
 
 #endif

@@ -4,8 +4,8 @@
  * One turn of the loop receives messages from peers (peers.c) and mounts (messages.c), gives each request a zxid and
  * appends it (pipeline.c), sends it to the followers (follower.c), syncs once, applies what is committed, and streams
  * to the mounts (attach.c). Events for Zab (replica/zab) wait in `events`. ensemble.c delivers them, and carries out
- * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c) and the
- * syncs of a slow disk (log_sync.h).
+ * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c), the
+ * syncs of a slow disk (log_sync.h), and the stand-in for a loop that waits for the disk (stand_in.h).
  *
  *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
  *  2. `recent` has every entry that is appended and not yet applied, except those that pipeline.c reads from the log.
@@ -19,7 +19,6 @@
 #include <uv.h>
 
 #include "proto/base/figures.h"
-#include "proto/base/lag.h"
 #include "proto/codec.h"
 #include "proto/net/mesh.h"
 #include "proto/net/port.h"
@@ -28,6 +27,7 @@
 #include "proto/peer.h"
 #include "replica/runtime/core/clocks_state.h"
 #include "replica/runtime/core/log_sync.h"
+#include "replica/runtime/core/progress.h"
 #include "replica/runtime/core/recent.h"
 #include "replica/runtime/core/session_table.h"
 #include "replica/runtime/core/slow.h"
@@ -124,31 +124,19 @@ struct member_said {
     bool adopts, recovers;
 };
 
-/* A condition that counts only when it has been true for a while (slow_parts.c). */
-struct trend {
-    unsigned score;
-    bool holds;
-};
-
-/* What slow_parts.c knows of this replica. */
+/* What slow_parts.c knows of this replica. Its times are as progress.ticks_ms, here and in the next struct. */
 struct slow_parts {
-    uint64_t now_ms; /* It counts the ticks. */
-    struct trend disk, slower_disk;
-    struct lag unapplied;
-    uint64_t sound_ms;   /* When it last had no record of resigning because of its links. */
+    bool has_slow_disk;
     uint64_t ballast_ms; /* No link is tried before this time. */
-    bool lags;           /* Mounts would be served better by another replica. */
+    uint64_t stay_ms;    /* No ZooKeeper client is sent away before this time. */
 };
 
 /* What slow_parts.c knows of the link to a member. */
 struct member_link {
-    uint64_t bulk_bytes; /* as last seen in struct link_load */
-    struct lag unsent;
-    struct trend slow, stuck;
-    uint64_t held_ms;  /* Zab takes the link for slow until slow_parts.now_ms has this value. */
-    uint64_t shown_ms; /* The status calls the link slow until slow_parts.now_ms has this value. */
-    enum { BALLAST_NONE, BALLAST_SENT, BALLAST_LOST } ballast; /* It is LOST if the link has ended before the echo. */
-    bool takes_status;                                         /* The link has room for this tick's status. */
+    uint64_t signs;    /* the bytes of bulk data and the beacons that were last seen in struct link_load */
+    double delay_ms;   /* the average age of the oldest message that is not acknowledged */
+    uint64_t shown_ms; /* The status calls the link slow until this time. */
+    bool takes_status; /* The link has room for this tick's status. */
 };
 
 /* Another member of the ensemble. */
@@ -173,6 +161,8 @@ struct member {
     char role[16];            /* empty if not reported in this term */
     struct own_report report;
     uint32_t own_slow, told_slow; /* enum member_slow, as the member and as the leader last reported it */
+    uint32_t delay_ms;            /* as the member or the leader last reported it */
+    bool sends_beacons;           /* as in struct peer_hello */
     struct member_link link;
     uint64_t heard_ms;      /* when its last message came */
     enum compared compared; /* the result of comparing its state with this leader's, on this link */
@@ -358,6 +348,7 @@ struct replica {
     struct disk disk;
     struct store *store;
     struct log_sync log_sync;
+    struct replica_progress progress;
     struct state *state;
     struct recent recent;
     struct session_table session_table;

@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "proto/os/priority.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
@@ -206,10 +207,7 @@ static void append_received(struct replica *replica, uint32_t skip)
 
 static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
 {
-    const uint64_t from_ms = clock_ms();
     int code = store_set_epochs(replica->store, (struct epochs){epochs->accepted, epochs->current, epochs->voter});
-    log_sync_note(&replica->log_sync, (clock_ms() - from_ms) / 2); /* It syncs the file and the directory. */
-    log_sync_tell_zab(replica);
     if (code != ERR_OK)
         replica_fail(replica, code, "saving the epoch");
 }
@@ -217,6 +215,10 @@ static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
 static void send_message(struct replica *replica, uint32_t peer, const struct zab_message *zab)
 {
     struct peer_message message = {.kind = PEER_ZAB, .zab = *zab};
+    if (zab->kind != ZAB_PING) { /* An earlier part of this turn may have waited for the disk. */
+        message.zab.delay_ms = progress_delay_ms(replica);
+        message.zab.sync_ms = (uint32_t)number_min(log_sync_ms(&replica->log_sync), UINT32_MAX);
+    }
     if (zab->kind == ZAB_SYNC && zab->sync != ZAB_SNAP)
         message.stamp_ns = stream_stamp_ns(replica, zab->zxid);
     peers_send(replica, peer, &message);

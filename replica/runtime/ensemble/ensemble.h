@@ -51,7 +51,7 @@ bool followers_pump(struct replica *replica);
 
 /* --- slow_parts.c: which disks and links are slow --- */
 
-/* Tells Zab from which members pieces of bulk data have come. */
+/* Tells Zab from which members beacons or pieces of bulk data have come. */
 void slow_parts_hear_pieces(struct replica *replica);
 void slow_parts_look(struct replica *replica); /* Runs every TICK_MS. */
 

@@ -34,6 +34,7 @@ void peers_hello(const struct replica *replica, struct peer_message *message)
     hello->state_version_max = replica->state_version_max;
     hello->state_version = state_version(replica->state);
     hello->version = bytes_of_text(PACT_VERSION);
+    hello->sends_beacons = true;
     memcpy(hello->cluster, state_cluster(replica->state), CLUSTER_ID_BYTES);
     memcpy(hello->identity, store_identity(replica->store), REPLICA_IDENTITY_BYTES);
     members_greeting(replica, hello);
@@ -103,8 +104,10 @@ static void refuse(struct replica *replica, struct member *member, int code, con
 
 void peers_notify_zab(struct replica *replica, const struct member *member)
 {
-    replica_notify_zab(
-        replica, &(struct zab_event){.kind = ZAB_LINK_UP, .peer = member->id, .token = members_tag(member->identity)});
+    replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_LINK_UP,
+                                                    .peer = member->id,
+                                                    .token = members_tag(member->identity),
+                                                    .is_older = !member->sends_beacons});
 }
 
 static void on_hello(struct replica *replica, struct member *member, const struct peer_hello *hello)
@@ -126,6 +129,7 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     member->compared = COMPARED_NOT;
     member->compared_zxid = 0;
     member->state_version_max = hello->state_version_max;
+    member->sends_beacons = hello->sends_beacons;
     memcpy(member->identity, hello->identity, sizeof member->identity);
     report(REPORT_INFO, "member %u is connected", member->id);
     clocks_send(replica, member->id); /* before the first vote, so that a new leader knows the clocks of its quorum */
@@ -285,6 +289,7 @@ static void hear_own(struct member *from, const struct message_status *status)
         from->full = bytes_are(own->role, "full");
         from->clients_version = own->clients_version;
         from->own_slow = own->slow;
+        from->delay_ms = own->delay_ms;
         from->tree_room_bytes = own->tree_room_bytes;
     }
 }
@@ -314,6 +319,7 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
         member->applied = reported->zxid;
         member->lag = reported->lag;
         member->told_slow = reported->slow;
+        member->delay_ms = reported->delay_ms;
         member->clients_version = reported->clients_version;
         if (reported->tree_room_bytes != 0) /* A new leader may not have heard from that member yet. */
             member->tree_room_bytes = reported->tree_room_bytes;
@@ -367,8 +373,6 @@ static void dispatch(struct replica *replica, struct member *member, const struc
             on_status(replica, member, message->chunk);
         else if (from_leader)
             peers_send_ballast(replica, member->id);
-        else
-            member->link.ballast = BALLAST_NONE;
         break;
     case PEER_CLOCK:
         clocks_hear(replica, member->id, &message->clock);
@@ -418,8 +422,6 @@ void peers_lose(struct replica *replica, struct member *member)
     bool known = member->greeted;
     member->up = member->greeted = false;
     member->report = (struct own_report){0};
-    if (member->link.ballast == BALLAST_SENT)
-        member->link.ballast = BALLAST_LOST;
     if (!known)
         return;
     if (member->id == replica->ensemble.install.peer)

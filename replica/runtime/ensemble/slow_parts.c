@@ -1,104 +1,86 @@
-/* Finds out whether this replica's disk or one of its links is slow, and whether the replica lags.
- *
- * The clock here counts ticks, so a pause of this process makes nothing seem slow. */
+/* Acts on this replica's progress, and finds out whether its disk or one of its links is slow. Times are those of the
+ * ticks (progress.h), so a pause of this process makes no link seem slow. */
 #include <inttypes.h>
 
 #include "proto/base/number.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/zookeeper/zk.h"
 
 enum {
-    DISK_TICKS = 20,
-    LINK_TICKS = 10,
-    STUCK_TICKS = 5,
-    QUEUE_MS = PACE_QUEUE_MS + 50, /* On a link that is fast enough, no ping waits so long. */
     STUCK_MS = 1500,     /* A follower whose pongs are acknowledged later could not hear its leader resign in time. */
-    HELD_MS = 10000,     /* The links of a slow leader may show themselves one after the other. */
-    SHOWN_MS = 60000,    /* A link is slow only while it carries something, but a monitor must get to see that. */
     STATUS_MS = 5000,    /* A link with a queue gets a status only this often. */
     BALLAST_MS = 300000, /* The links are tried at most this often. */
+    STAY_MS = 30000,     /* A ZooKeeper client that has found no better replica may stay for so long. */
 };
-
-/* A condition begins to hold when it was true for `ticks` more ticks than it was false, and ends likewise. */
-static bool trend_note(struct trend *trend, bool is_true, unsigned ticks)
-{
-    if (is_true ? trend->score < ticks : trend->score > 0)
-        trend->score = is_true ? trend->score + 1 : trend->score - 1;
-    if (trend->score == 0 || trend->score == ticks)
-        trend->holds = trend->score == ticks;
-    return trend->holds;
-}
 
 /* --- in each turn --- */
 
-/* A large entry needs seconds on a thin link, and each of its pieces is progress. */
+/* A large entry needs seconds on a thin link, and each of its pieces is a sign of life. So is a beacon. */
 void slow_parts_hear_pieces(struct replica *replica)
 {
     const bool leads = zab_role(replica->ensemble.zab) == ZAB_LEADING;
     for (size_t i = 0; i < replica->ensemble.member_count; i++) {
         struct member *member = replica->ensemble.members[i];
         const struct link_load load = mesh_load(replica->ensemble.mesh, member->id);
-        const uint64_t bytes = load.received_bytes + (leads ? load.delivered_bytes : 0);
-        if (member->greeted && bytes > member->link.bulk_bytes) {
+        const uint64_t signs = load.beacons + load.received_bytes + (leads ? load.delivered_bytes : 0);
+        if (member->greeted && signs > member->link.signs) {
             replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_HEARD, .peer = member->id});
             ensemble_run(replica);
         }
-        member->link.bulk_bytes = bytes;
+        member->link.signs = signs;
     }
 }
 
 /* --- at each tick --- */
 
+/* Only people use this result. */
 static void look_at_disk(struct replica *replica)
 {
     struct slow_parts *slow = &replica->ensemble.slow;
-    const uint32_t sync_ms = log_sync_ms(&replica->log_sync);
-    const bool was_slow = slow->disk.holds, is_slower = log_sync_is_slower(replica);
-    trend_note(&slow->slower_disk, is_slower, DISK_TICKS);
-    if (trend_note(&slow->disk, is_slower || sync_ms >= LIMIT_SLOW_MS, DISK_TICKS) != was_slow)
-        report(was_slow ? REPORT_INFO : REPORT_WARN, "the disk is %s: a sync takes %" PRIu32 " ms",
-               was_slow ? "no longer slow" : "slow", sync_ms);
+    const uint64_t sync_ms = log_sync_usual_ms(&replica->log_sync);
+    const bool is_slow =
+        sync_ms >= LIMIT_SLOW_MS || (sync_ms >= SLOWER_MS && zab_syncs_slower(replica->ensemble.zab, sync_ms));
+    if (is_slow && !slow->has_slow_disk)
+        report(REPORT_WARN, "the disk is slow: a sync takes %" PRIu64 " ms", sync_ms);
+    else if (!is_slow && slow->has_slow_disk)
+        report(REPORT_INFO, "the disk is no longer slow");
+    slow->has_slow_disk = is_slow;
+}
+
+static bool is_slow_link(const struct member *member)
+{
+    return member->link.delay_ms >= SLOWER_MS;
 }
 
 static void show_slow_link(const struct replica *replica, struct member *member)
 {
-    if (member->link.shown_ms <= replica->ensemble.slow.now_ms)
+    if (member->link.shown_ms <= replica->progress.ticks_ms)
         report(REPORT_WARN, "the link to member %u is slow", member->id);
-    member->link.shown_ms = replica->ensemble.slow.now_ms + SHOWN_MS;
+    member->link.shown_ms = replica->progress.ticks_ms + SLOW_SHOWN_MS;
 }
 
+/* A link's delay is averaged like a replica's. The two are kept apart, because a link does not tell which end is at
+ * fault. Otherwise the followers of a leader with thin links would abstain, and elect that leader again. */
 static void look_at_link(struct replica *replica, struct member *member, const struct zab_peer_status *peer)
 {
     struct zab *zab = replica->ensemble.zab;
     struct member_link *link = &member->link;
-    const uint64_t now_ms = replica->ensemble.slow.now_ms, patience_ms = zab_disk_patience_ms(zab);
     const struct link_load load = mesh_load(replica->ensemble.mesh, member->id);
-    lag_note(&link->unsent, now_ms, peer->synchronised ? zab_last(zab) : 0, member->stream.position);
-    const uint64_t queue_ms = load.carrier_ms - number_min(2 * load.empty_ms, load.carrier_ms);
-    const bool is_late = queue_ms >= number_max(QUEUE_MS, replica->silence_ms) + patience_ms ||
-                         load.delay_ms >= LIMIT_SLOW_MS + patience_ms ||
-                         lag_ms(&link->unsent, now_ms) >= LIMIT_LAG_MS + patience_ms;
-    if ((trend_note(&link->slow, is_late, LINK_TICKS) && is_late) || link->ballast == BALLAST_LOST)
-        link->held_ms = now_ms + HELD_MS;
-    if (link->ballast == BALLAST_LOST || now_ms + BALLAST_MS >= replica->ensemble.slow.ballast_ms + HELD_MS)
-        link->ballast = BALLAST_NONE;
-    zab_set_slow_link(zab, member->id, now_ms < link->held_ms);
-    if (link->slow.holds && load.delay_ms >= LIMIT_SLOW_MS && replica->serving && member->id == zab_leader(zab))
-        replica->ensemble.slow.lags = true;
-    if (link->slow.holds || peer->slow_link)
+    const uint64_t age_ms = load.delay_ms - number_min(2 * load.empty_ms, load.delay_ms);
+    link->delay_ms = progress_average(link->delay_ms, number_min(age_ms, LINK_SILENCE_MS), TICK_MS);
+    zab_set_slow_link(zab, member->id, is_slow_link(member));
+    if (is_slow_link(member) || peer->slow_link)
         show_slow_link(replica, member);
-    link->takes_status = load.delay_ms < THIN_QUEUE_MS || now_ms % STATUS_MS == 0;
-    const bool is_stuck = load.carrier_ms >= number_max(STUCK_MS, replica->silence_ms) + patience_ms;
-    if (trend_note(&link->stuck, is_stuck && member->id == zab_leader(zab), STUCK_TICKS) && is_stuck) {
-        link->held_ms = now_ms + HELD_MS;
+    link->takes_status = load.delay_ms < THIN_QUEUE_MS || replica->progress.ticks_ms % STATUS_MS == 0;
+    if (is_slow_link(member) && member->id == zab_leader(zab) &&
+        load.carrier_ms >= number_max(STUCK_MS, replica->silence_ms))
         ensemble_drop(replica, member, ERR_UNREACHABLE);
-    }
 }
 
 static bool is_known_slow(struct replica *replica, const struct zab_peer_status *peer)
 {
     const struct member *member = peers_find(replica, peer->id);
-    return member && (peer->slow_link || replica->ensemble.slow.now_ms < member->link.held_ms);
+    return member && (peer->slow_link || is_slow_link(member));
 }
 
 /* An idle link does not show how thin it is. If one link of the leader is slow, the leader therefore loads the others,
@@ -109,47 +91,48 @@ static void try_other_links(struct replica *replica, const struct zab_peer_statu
     bool has_slow_link = false;
     for (size_t i = 0; i < count; i++)
         has_slow_link |= is_known_slow(replica, &peers[i]);
-    if (!has_slow_link || !replica_leads(replica) || slow->now_ms < slow->ballast_ms)
+    if (!has_slow_link || !replica_leads(replica) || replica->progress.ticks_ms < slow->ballast_ms)
         return;
-    slow->ballast_ms = slow->now_ms + BALLAST_MS;
-    for (size_t i = 0; i < count; i++) {
-        struct member *member = peers_find(replica, peers[i].id);
-        if (!member || !peers[i].listed || !peers[i].synchronised || is_known_slow(replica, &peers[i]) ||
-            mesh_queued_bytes(replica->ensemble.mesh, member->id) >= LIMIT_FRAME_BYTES)
-            continue;
-        member->link.ballast = BALLAST_SENT;
-        peers_send_ballast(replica, member->id);
-    }
+    slow->ballast_ms = replica->progress.ticks_ms + BALLAST_MS;
+    for (size_t i = 0; i < count; i++)
+        if (peers[i].listed && peers[i].synchronised && !is_known_slow(replica, &peers[i]) &&
+            mesh_queued_bytes(replica->ensemble.mesh, peers[i].id) < LIMIT_FRAME_BYTES)
+            peers_send_ballast(replica, peers[i].id);
 }
 
-static void look_at_lag(struct replica *replica)
+static void look_at_links(struct replica *replica)
 {
-    struct slow_parts *slow = &replica->ensemble.slow;
-    const struct zab *zab = replica->ensemble.zab;
-    const bool follows = replica->serving && !replica_leads(replica);
-    lag_note(&slow->unapplied, slow->now_ms, follows ? zab_shown(zab) : 0, pipeline_applied(replica));
-    if (!zab_had_slow_links(zab))
-        slow->sound_ms = slow->now_ms;
-    const bool has_just_resigned = zab_had_slow_links(zab) && slow->now_ms < slow->sound_ms + HELD_MS;
-    slow->lags = follows && (slow->slower_disk.holds || has_just_resigned ||
-                             lag_ms(&slow->unapplied, slow->now_ms) >= LIMIT_LAG_MS + zab_disk_patience_ms(zab));
-}
-
-void slow_parts_look(struct replica *replica)
-{
-    struct ensemble_part *ensemble = &replica->ensemble;
     struct zab_peer_status peers[MEMBERS_MAX];
-    ensemble->slow.now_ms += TICK_MS;
-    look_at_disk(replica);
-    look_at_lag(replica);
-    if (!ensemble->mesh)
-        return;
-    mesh_set_patience(ensemble->mesh, zab_disk_patience_ms(ensemble->zab));
-    const size_t count = zab_peers(ensemble->zab, peers, MEMBERS_MAX);
+    const size_t count = zab_peers(replica->ensemble.zab, peers, MEMBERS_MAX);
     for (size_t i = 0; i < count; i++) {
         struct member *member = peers_find(replica, peers[i].id);
         if (member)
             look_at_link(replica, member, &peers[i]);
     }
     try_other_links(replica, peers, count);
+}
+
+static bool reaches_leader_slowly(struct replica *replica)
+{
+    const struct member *leader = peers_find(replica, zab_leader(replica->ensemble.zab));
+    return leader && is_slow_link(leader) && mesh_load(replica->ensemble.mesh, leader->id).delay_ms >= LIMIT_SLOW_MS;
+}
+
+/* A mount moves without harm, but a ZooKeeper client that is disconnected may give up its locks. So the latter is sent
+ * away only when it would read old data. */
+void slow_parts_look(struct replica *replica)
+{
+    struct slow_parts *slow = &replica->ensemble.slow;
+    const struct replica_progress *progress = &replica->progress;
+    const bool had_trouble = progress_trouble(progress) != NULL;
+    look_at_disk(replica);
+    if (replica->ensemble.mesh)
+        look_at_links(replica);
+    progress_tick(replica, reaches_leader_slowly(replica));
+    if (progress_trouble(progress) && !had_trouble)
+        report(REPORT_WARN, "the replica is not ready: %s", progress_trouble(progress));
+    if (progress->state == PROGRESS_STALE && progress->ticks_ms >= slow->stay_ms) {
+        slow->stay_ms = progress->ticks_ms + STAY_MS;
+        zk_send_away(replica);
+    }
 }

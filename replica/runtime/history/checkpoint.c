@@ -15,6 +15,7 @@
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
+#include "replica/store/disk_wait.h"
 #include "replica/store/snapshot_due.h"
 
 enum { SLICE_BYTES = 256 * 1024, RETRY_MS = 60000 };
@@ -199,7 +200,9 @@ void checkpoint_stop(struct replica *replica)
     if (checkpoint->slice_state != SLICE_WORKING)
         return;
     checkpoint->slice_state = SLICE_AWAITED;
+    disk_wait_begin();
     uv_sem_wait(&checkpoint->written);
+    disk_wait_end();
     take_result(replica, true);
 }
 

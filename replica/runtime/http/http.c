@@ -39,7 +39,7 @@ static bool is_healthy(const struct replica *replica)
 /* Returns whether the replica serves mounts and clients. */
 static bool is_ready(const struct replica *replica)
 {
-    return is_healthy(replica) && replica->serving;
+    return is_healthy(replica) && replica->serving && !progress_trouble(&replica->progress);
 }
 
 static void print_page(struct http *http, FILE *to)
@@ -62,10 +62,15 @@ static void print_state(struct http *http, FILE *to)
 {
     const struct replica *replica = http->replica;
     const int code = replica->ensemble.install_failure.code;
+    const char *trouble = progress_trouble(&replica->progress);
     if (code != ERR_OK)
         fprintf(to, "the snapshot from the leader cannot be stored: %s\n", error_text(code));
     else
-        fprintf(to, "%s\n", replica->full ? "the disk is full" : !replica->serving ? "there is no leader" : "ok");
+        fprintf(to, "%s\n",
+                replica->full       ? "the disk is full"
+                : !replica->serving ? "there is no leader"
+                : trouble           ? trouble
+                                    : "ok");
 }
 
 static const struct answer answers[] = {

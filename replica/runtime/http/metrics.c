@@ -70,6 +70,9 @@ static void print_members(FILE *to, const struct message_status *status)
         if (status->members[i].lag >= 0)
             fprintf(to, "pactfs_member_lag{id=\"%" PRIu32 "\"} %" PRId64 "\n", status->members[i].id,
                     status->members[i].lag);
+    figures_begin(to, "member_delay_seconds", "For how long the member's work has waited, on average.", "gauge");
+    for (const struct message_member *at = status->members; at < status->members + status->member_count; at++)
+        fprintf(to, "pactfs_member_delay_seconds{id=\"%" PRIu32 "\"} %.3f\n", at->id, at->delay_ms / 1000.0);
     figures_begin(to, "member_slow", "Whether this part of the member is slow.", "gauge");
     for (const struct message_member *at = status->members; at < status->members + status->member_count; at++) {
         fprintf(to, "pactfs_member_slow{id=\"%" PRIu32 "\",part=\"disk\"} %d\n", at->id,
@@ -92,6 +95,8 @@ void metrics_print(const struct replica *replica, FILE *to)
     print_identity(replica, to);
     figures_gauge(to, "leads", "Whether this replica is the leader.", replica_leads(replica));
     figures_gauge(to, "serves", "Whether this replica leads or follows.", replica->serving && !replica->full);
+    figures_gauge(to, "stalled", "Whether no write ends at this replica, or a majority is far ahead.",
+                  progress_trouble(&replica->progress) != NULL);
     figures_gauge(to, "disk_full", "Whether this replica's disk is full.",
                   replica->full || install->code == ERR_NO_SPACE);
     figures_gauge(to, "snapshot_install_failing", "Whether this replica cannot store the leader's snapshot.",

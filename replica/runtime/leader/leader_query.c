@@ -212,7 +212,7 @@ static void acknowledge(struct replica *replica, const struct leader_query *quer
 {
     struct message ack = {.kind = MESSAGE_HEARTBEAT_ACK, .heartbeat = query->heartbeat};
     ack.heartbeat.refusing = refusing;
-    ack.heartbeat.lags = replica->ensemble.slow.lags;
+    ack.heartbeat.lags = progress_lags(&replica->progress);
     attachment_send(replica, query->attachment, &ack);
 }
 

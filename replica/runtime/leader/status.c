@@ -102,7 +102,7 @@ static uint32_t slow_of(const struct replica *replica, const struct member *memb
 {
     if (!replica_leads(replica))
         return replica->serving ? member->told_slow : member->own_slow;
-    const bool is_shown_slow = member->link.shown_ms > replica->ensemble.slow.now_ms;
+    const bool is_shown_slow = member->link.shown_ms > replica->progress.ticks_ms;
     const bool has_slow_link = is_shown_slow && !(member->own_slow & MEMBER_SLOW_DISK);
     return (member->own_slow & ~(uint32_t)MEMBER_SLOW_LINK) | (has_slow_link ? MEMBER_SLOW_LINK : 0);
 }
@@ -110,8 +110,10 @@ static uint32_t slow_of(const struct replica *replica, const struct member *memb
 static uint32_t own_slow(const struct replica *replica)
 {
     const struct ensemble_part *ensemble = &replica->ensemble;
-    return (ensemble->told_slow & MEMBER_SLOW_LINK) | (ensemble->slow.disk.holds ? MEMBER_SLOW_DISK : 0u) |
-           (ensemble->slow.lags ? MEMBER_LAGS : 0u) | (zab_had_slow_links(ensemble->zab) ? MEMBER_RESIGNED : 0u);
+    return (ensemble->told_slow & MEMBER_SLOW_LINK) | (ensemble->slow.has_slow_disk ? MEMBER_SLOW_DISK : 0u) |
+           (progress_lags(&replica->progress) ? MEMBER_LAGS : 0u) |
+           (progress_trouble(&replica->progress) ? MEMBER_STALLED : 0u) |
+           (zab_had_slow_links(ensemble->zab) ? MEMBER_RESIGNED : 0u);
 }
 
 static void fill_member(const struct replica *replica, const struct member *member, struct message_member *to)
@@ -126,6 +128,7 @@ static void fill_member(const struct replica *replica, const struct member *memb
         .clients_version = member->clients_version,
         .tree_room_bytes = member->tree_room_bytes,
         .slow = slow_of(replica, member),
+        .delay_ms = member->delay_ms,
     };
     if (replica_leads(replica))
         see(replica, member, to);
@@ -179,6 +182,7 @@ static size_t members_of(const struct replica *replica, struct message_member *m
                                                .lag = replica_leads(replica) ? 0 : replica->ensemble.lag,
                                                .reachable = true,
                                                .slow = own_slow(replica),
+                                               .delay_ms = progress_delay_ms(replica),
                                                .state_version_max = replica->state_version_max,
                                                .tree_room_bytes = replica->leader.tree_room.own_bytes,
                                                .clients_version = attach_clients_version(replica)};

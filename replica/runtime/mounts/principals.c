@@ -39,7 +39,7 @@ int principals_find_key(const struct replica *replica, uint64_t name, uint8_t pu
     }
     if (state_principal_key(replica->state, name, &principal, public_key))
         return has_ended_with_replica_key(replica, name) ? ERR_BAD_KEY : ERR_OK;
-    const bool is_current = replica->serving && !replica->ensemble.slow.lags && !pipeline_lags(replica);
+    const bool is_current = replica->serving && !progress_lags(&replica->progress) && !pipeline_lags(replica);
     return is_current ? ERR_BAD_KEY : ERR_UNKNOWN_KEY;
 }
 
