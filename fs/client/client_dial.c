@@ -52,7 +52,7 @@ static void dial_message(void *arg, const void *message, size_t len)
 }
 
 /* Closing and opening sockets takes time: both without the mutex. */
-void client_hang_up(struct client *client, uint64_t delay_ms)
+static void close_dial(struct client *client)
 {
     mutex_lock(&client->mutex);
     struct dial *dial = client->dial;
@@ -61,6 +61,12 @@ void client_hang_up(struct client *client, uint64_t delay_ms)
     mutex_unlock(&client->mutex);
     dial_close(dial);
     client->up = false;
+    client_move_stop(client);
+}
+
+void client_hang_up(struct client *client, uint64_t delay_ms)
+{
+    close_dial(client);
     uint64_t now_ms = clock_boot_ms();
     servers_current(&client->servers)->not_before_ms = now_ms + delay_ms;
     mutex_lock(&client->mutex); /* Other threads read the number of servers. */
@@ -151,6 +157,8 @@ static bool serves_badly(struct client *client, uint64_t now_ms)
         client->bulk_bytes = bytes;
         client->bulk_ms = now_ms;
     }
+    if (client->move.reason != MOVE_NONE) /* One search is one trial. */
+        return false;
     const enum learner_service service = client->up ? learner_service(client->learner) : LEARNER_SERVED_WELL;
     if (service == LEARNER_ATTACHES_LATE) /* If all servers are that late, they are only far away. */
         return client->late_attaches++ < client->servers.count / 2;
@@ -159,7 +167,7 @@ static bool serves_badly(struct client *client, uint64_t now_ms)
 }
 
 /* A heartbeat cannot overtake what the connection holds already, which is too much if the link is new or has just
- * become thin. Only a new connection gets past that data, even to the same server. */
+ * become thin. Only a new connection to the server gets past that data. */
 static bool is_clogged(struct client *client)
 {
     const struct link_load load = link_load(dial_link(client->dial));
@@ -202,8 +210,10 @@ static void note_link_up(struct client *client, uint64_t now_ms)
     client->trip_ms = number_min(client->up ? client->trip_ms : UINT64_MAX, link_trip_ms(dial_link(client->dial)));
 }
 
-/* With the mutex held, after the link has run. Returns whether to hang up, and dial the next server. */
-static bool is_to_be_left(struct client *client, uint64_t now_ms)
+enum link_fate { LINK_STAYS, LINK_IS_RENEWED, LINK_IS_LEFT };
+
+/* With the mutex held, after the link has run. A link that is up is left only for a server that has answered. */
+static enum link_fate judge_link(struct client *client, uint64_t now_ms)
 {
     const bool several = client->servers.count > 1, up = link_state(dial_link(client->dial)) == LINK_UP;
     bool leave = client->up && !up;
@@ -215,20 +225,23 @@ static bool is_to_be_left(struct client *client, uint64_t now_ms)
         leave = true;
     }
     const bool clogged = up && is_clogged(client);
-    if (clogged || (several && up && (is_silent(client, now_ms) || serves_badly(client, now_ms)))) {
+    if (clogged)
         dial_down(client, ERR_UNREACHABLE);
-        leave = true;
-    }
+    else if (several && up && is_silent(client, now_ms))
+        client->move.reason = MOVE_SILENT;
+    else if (several && up && serves_badly(client, now_ms))
+        client->move.reason = MOVE_SERVED_BADLY;
     client->up = up;
     client->watched_ms = now_ms;
-    return clogged || (several && leave);
+    return clogged ? LINK_IS_RENEWED : several && leave ? LINK_IS_LEFT : LINK_STAYS;
 }
 
-/* Leaves a server that has no leader for a member that has one, or a far server for a near one. */
+/* Leaves a server that serves badly, has no leader or is far, for one that has answered better. */
 static void seek_better(struct client *client, uint64_t now_ms)
 {
     char address[SERVER_ADDRESS_BYTES];
-    const char *better = client_members_better(client, now_ms);
+    const char *refuge = client_move_target(client);
+    const char *better = refuge != NULL ? refuge : client_members_better(client, now_ms);
     if (better == NULL)
         return;
     snprintf(address, sizeof address, "%s", better); /* Hanging up can change the list of servers. */
@@ -257,12 +270,14 @@ uint64_t client_run_link(struct client *client)
         return servers_current(&client->servers)->not_before_ms;
     mutex_lock(&client->mutex);
     due_ms = dial_run(client->dial, now_ms);
-    const bool leave = is_to_be_left(client, now_ms);
+    const enum link_fate fate = judge_link(client, now_ms);
     mutex_unlock(&client->mutex);
-    if (leave) {
+    if (fate == LINK_IS_RENEWED)
+        close_dial(client);
+    else if (fate == LINK_IS_LEFT)
         client_hang_up(client, CLIENT_AVOID_MS);
+    if (fate != LINK_STAYS)
         return now_ms;
-    }
     const uint64_t watch_ms = client->up && client->servers.count > 1 ? now_ms + CLIENT_WATCH_MS : UINT64_MAX;
     return due_ms < watch_ms ? due_ms : watch_ms;
 }

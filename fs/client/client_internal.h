@@ -27,7 +27,7 @@ enum {
     CLIENT_DIAL_TRIPS = 5,        /* or after so many of the last link's round trips: see patience_ms */
     CLIENT_AVOID_MS = 500,        /* and tried again after this, if others are there */
     CLIENT_WATCH_MS = 50,         /* with several servers: how often a link that is up is looked at, for its silence */
-    CLIENT_SILENCE_MS = 1000,     /* … and of own running time, until a silent one is left (about two LINK_PING_MS) */
+    CLIENT_SILENCE_MS = 1000,     /* … and of own running time, until others are asked (about two LINK_PING_MS) */
     CLIENT_BULK_BYTES = 8 * 1024, /* A link that carries so much in CLIENT_SILENCE_MS is busy, and does not trickle. */
     CLIENT_TRIALS_MS = 300000,    /* A client remembers for so long that it has left servers for a thin link. */
     CLIENT_SLEEP_MS = 1000,       /* the longest sleep */
@@ -55,6 +55,16 @@ struct client_members {
     bool are_silent;   /* No member that a sync could ask answers. */
 };
 
+/* Why the client looks for another replica. */
+enum move_reason { MOVE_NONE, MOVE_SILENT, MOVE_SERVED_BADLY };
+
+/* The state of client_move.c. Only the client thread uses it. */
+struct client_move {
+    enum move_reason reason;
+    struct probe *probe; /* It asks the other servers. It is NULL without a reason. */
+    uint64_t begun_ms, round_ms;
+};
+
 struct client {
     struct client_events events;
     struct link_keys keys; /* the client thread's own */
@@ -76,6 +86,7 @@ struct client {
     uint64_t members_zxid;        /* of the list of members that they are; 0: they are as they were given */
     struct client_handover *will; /* what the next client finds: client_options.handover */
     struct client_members members;
+    struct client_move move;
     uint64_t dialed_ms;
     uint64_t trip_ms;             /* the shortest round trip of the last link that was up; UINT64_MAX: none is known */
     size_t missed_dials;          /* servers in a row that were left before a link was up */
@@ -173,6 +184,17 @@ bool client_members_vouch(struct client *client);
 const char *client_members_better(struct client *client, uint64_t now_ms);
 /* Measures the servers' round trips if that is due. Returns the latest time for the next call. */
 uint64_t client_members_survey(struct client *client);
+
+/* This is a probe_judge, whose argument is the client. A replica that lags counts as one without a leader. */
+enum probe_answer client_members_judge_candidate(void *arg, const struct message_status *status);
+
+/* --- client_move.c. These run in the client thread, without the mutex --- */
+
+/* Asks the other servers while there is a reason to move. Returns the latest time for the next call. */
+uint64_t client_move_search(struct client *client);
+/* Returns the address of a server that has answered, or NULL. The text is valid until client_move_stop. */
+const char *client_move_target(struct client *client);
+void client_move_stop(struct client *client);
 
 void *client_thread(void *arg);
 

@@ -263,7 +263,7 @@ static const char *conclude_survey(struct client *client, uint64_t now_ms)
 }
 
 /* A replica that lags is no choice yet, so the survey is repeated. */
-static enum probe_answer judge_candidate(void *arg, const struct message_status *status)
+enum probe_answer client_members_judge_candidate(void *arg, const struct message_status *status)
 {
     const enum probe_answer answer = judge_status(arg, status);
     for (size_t i = 0; i < status->member_count && answer == PROBE_LEADER; i++)
@@ -281,7 +281,7 @@ uint64_t client_members_survey(struct client *client)
         return UINT64_MAX;
     }
     if (survey_is_due(survey, client->trip_ms, now_ms)) {
-        survey->probe = probe_new(&client->keys, judge_candidate, client, now_ms);
+        survey->probe = probe_new(&client->keys, client_members_judge_candidate, client, now_ms);
         add_servers(survey->probe, &client->servers);
     }
     return survey->probe != NULL ? survey_run(survey, now_ms) : UINT64_MAX; /* A link that is up is watched often. */

@@ -344,7 +344,7 @@ static uint64_t ask_members(struct client *client)
     if (client_members_refuse_key(client))
         redial_with_new_key(client);
     client_members_conclude(client);
-    return number_min(due_ms, client_members_survey(client));
+    return number_min(number_min(due_ms, client_members_survey(client)), client_move_search(client));
 }
 
 static bool tick(struct client *client)
@@ -382,7 +382,7 @@ static uint32_t plan_sleep(struct client *client, uint64_t due_ms)
 
 static void sleep_for(struct client *client, uint32_t wait_ms)
 {
-    struct pollfd fds[2 + PROBE_REPLICAS];
+    struct pollfd fds[2 + 2 * PROBE_REPLICAS];
     size_t used = 0;
     eventfd_t count;
     fds[used++] = (struct pollfd){.fd = client->wake_fd, .events = POLLIN};
@@ -391,6 +391,8 @@ static void sleep_for(struct client *client, uint32_t wait_ms)
     const struct probe *probe = client->members.probe != NULL ? client->members.probe : client->members.survey.probe;
     if (probe != NULL)
         used += probe_fds(probe, fds + used);
+    if (client->move.probe != NULL)
+        used += probe_fds(client->move.probe, fds + used);
     poll(fds, used, (int)wait_ms);
     if (fds[0].revents != 0)
         eventfd_read(client->wake_fd, &count);
@@ -417,6 +419,7 @@ bool client_turn(struct client *client, uint32_t *wait_ms)
     due_ms = number_min(due_ms, ask_members(client));
     if (!tick(client)) {
         client_members_stop(client);
+        client_move_stop(client);
         survey_end(&client->members.survey, clock_boot_ms());
         dial_close(client->dial);
         client->dial = NULL;

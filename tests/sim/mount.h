@@ -24,7 +24,7 @@ struct mount {
     struct client_handover *handover; /* NULL if it has programs, whose locks a new worker would have to find */
     bool resumes;                     /* Its client has taken over from another, and has no tree yet. */
     struct host *host;                /* NULL if no program uses open files here */
-    struct dial *dial;                /* NULL: none now */
+    struct dial *dials[SERVERS_MAX];  /* its own link, and those of its probes; NULL: none now */
     struct view_check *view;          /* NULL if it replays */
     const char *const *keep;          /* as in client_options */
     uint64_t position;                /* the zxid of its tree, as last seen */

@@ -1,7 +1,9 @@
 /* Replaces proto/net/dial.c and link.c: a client's end of a link of the simulated network. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/client/client_internal.h"
 #include "proto/base/memory.h"
 #include "proto/net/port.h"
 #include "tests/sim/carrier.h"
@@ -48,7 +50,8 @@ int dial_open(const char *address, const struct link_keys *keys, const struct li
     (void)keys;
     (void)text_len;
     *text = '\0';
-    *dial = mount->dial = mem_new(sizeof **dial);
+    assert(!mount->dials[id - 1]); /* The network has one link between two ends. */
+    *dial = mount->dials[id - 1] = mem_new(sizeof **dial);
     **dial = (struct dial){.link = {.mount = mount, .server = id - 1}, .events = *events};
     return ERR_OK;
 }
@@ -63,7 +66,7 @@ void dial_close(struct dial *dial)
     else
         network_close(mount->cluster, mount->process.end, dial->link.server);
     mail_discard(&dial->box, dial);
-    mount->dial = NULL;
+    mount->dials[dial->link.server] = NULL;
     free(dial);
 }
 
@@ -71,7 +74,7 @@ static void read_mail(struct dial *dial, const struct mail *mail)
 {
     struct mount *mount = dial->link.mount;
     if (mail->kind == MAIL_MESSAGE) {
-        if (mount->view)
+        if (mount->view && dial == mount->client->dial)
             view_receives(mount->view, (struct bytes){mail->packet->bytes, mail->packet->len});
         dial->events.message(dial->events.arg, mail->packet->bytes, mail->packet->len);
         return;
@@ -193,28 +196,29 @@ uint64_t __wrap_link_trip_ms(const struct link *link)
 
 bool mount_server(const struct mount *mount, unsigned *server)
 {
-    if (!mount->dial || !mount->dial->link.up)
+    const struct dial *dial = mount->client->dial;
+    if (!dial || !dial->link.up)
         return false;
-    *server = mount->dial->link.server;
+    *server = dial->link.server;
     return true;
 }
 
 void mount_link(struct cluster *cluster, unsigned mount, unsigned server, bool up)
 {
     struct mount *here = cluster->mounts[mount];
-    if (!here->dial || here->dial->link.server != server) { /* The client has gone on to another replica. */
+    struct dial *dial = here->dials[server];
+    if (!dial) { /* The client has gone on to another replica. */
         network_drop(cluster, here->process.end, server);
         return;
     }
-    here->dial->link.untold++;
-    mail_add(&here->dial->box, up ? MAIL_UP : MAIL_DOWN, here->dial, NULL);
+    dial->link.untold++;
+    mail_add(&dial->box, up ? MAIL_UP : MAIL_DOWN, dial, NULL);
     process_wake(&here->process, 0);
 }
 
 void mount_receive(struct cluster *cluster, unsigned mount, unsigned server, struct packet *packet)
 {
     struct mount *here = cluster->mounts[mount];
-    (void)server; /* Only the dial's link is ever up. */
-    mail_add(&here->dial->box, MAIL_MESSAGE, here->dial, packet);
+    mail_add(&here->dials[server]->box, MAIL_MESSAGE, here->dials[server], packet);
     process_wake(&here->process, 0);
 }
