@@ -156,11 +156,15 @@
 #define LINK_HANDSHAKE_MS         1000u              /* a handshake not finished by then is begun again */
 
 /* The replica. */
-#define LIMIT_RECENT_BYTES     (64u * MIB) /* entries kept in memory for mounts that lag */
-#define LIMIT_MISSED_CHANGES   65536u      /* the newest changes, kept for mounts that reconnect */
-#define LIMIT_SNAPSHOT_CURSORS 8u          /* snapshots being taken at once, the disk's included */
-#define LIMIT_BATCH_BYTES      (4u * MIB)  /* entries under one fdatasync */
-#define LIMIT_SLOW_MS          1000u       /* a slower write, sync of the log or link is reported */
+#define LIMIT_HELD_BYTES       (32u * MIB)  /* requests that wait for their turn, beyond one for each connection */
+#define INTAKE_WINDOW_BYTES    (512u * KIB) /* a large request waits while so much is in flight, or more on a long link \
+                                             */
+#define INTAKE_SMALL_BYTES     (4u * KIB)   /* a request up to this size waits only at LIMIT_IN_FLIGHT_BYTES */
+#define LIMIT_RECENT_BYTES     (64u * MIB)  /* entries kept in memory for mounts that lag */
+#define LIMIT_MISSED_CHANGES   65536u       /* the newest changes, kept for mounts that reconnect */
+#define LIMIT_SNAPSHOT_CURSORS 8u           /* snapshots being taken at once, the disk's included */
+#define LIMIT_BATCH_BYTES      (4u * MIB)   /* entries under one fdatasync */
+#define LIMIT_SLOW_MS          1000u        /* a slower write, sync of the log or link is reported */
 #define LIMIT_DISK_WAIT_MS     10000u /* a replica whose loop waits longer for one call of its disk counts as down */
 #define SLOWER_MS              100u   /* a replica is outdone if its delay is this long, … */
 #define SLOWER_TIMES           4u     /* … and this many times as long as that of a quorum */

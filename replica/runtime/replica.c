@@ -73,6 +73,7 @@ static void turn(struct replica *replica)
         more = true;
     else
         ensemble_caught_up(replica);
+    intake_run(replica);
     principals_settle(replica);
     due_sweep(replica);
     tree_room_begin(replica);
@@ -257,6 +258,7 @@ static struct replica *new_replica(const struct replica_options *options)
 {
     struct replica *replica = mem_new(sizeof *replica);
     replica->id = options->id;
+    replica->intake = intake_new();
     replica->turn = turn;
     replica->left = attach_left;
     replica->confirmed = zk_confirmed;

@@ -117,6 +117,7 @@ struct link_load link_load(const struct link *link)
                               carrier_ms,
                               is_arriving ? link->heard_ms - link->inbox.begun_ms : 0,
                               number_min(ordinary->empty_ms, urgent->empty_ms),
+                              link->outbox.lanes[0].messages,
                               link->beacons};
 }
 

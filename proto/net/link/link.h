@@ -149,9 +149,10 @@ struct link_load {
     /* These are the ages of the oldest unacknowledged message, and of the oldest piece in the carrier, when the last
      * frame came. So an end that stands still does not make the link seem slow. */
     uint64_t delay_ms, carrier_ms;
-    uint64_t arriving_ms; /* For how long the pieces of an incomplete message had been coming then. */
-    uint64_t empty_ms;    /* The shortest round trip since the link came up; UINT32_MAX: none is known. */
-    uint64_t beacons;     /* It counts the beacons that have come, and never falls. */
+    uint64_t arriving_ms;    /* For how long the pieces of an incomplete message had been coming then. */
+    uint64_t empty_ms;       /* The shortest round trip since the link came up; UINT32_MAX: none is known. */
+    size_t waiting_messages; /* These ordinary messages wait for credit. */
+    uint64_t beacons;        /* It counts the beacons that have come, and never falls. */
 };
 struct link_load link_load(const struct link *link);
 /* Sends only a little until the rate is known, so that heartbeats pass on any link. That costs a fast link three round

@@ -55,11 +55,23 @@ void peers_flush(struct replica *replica)
         mesh_flush(replica->ensemble.mesh, clock_ms());
 }
 
+bool peers_have_room(const struct replica *replica)
+{
+    const struct mesh *mesh = replica->ensemble.mesh;
+    if (!mesh || zab_role(replica->ensemble.zab) != ZAB_FOLLOWING)
+        return true;
+    const uint32_t leader = zab_leader(replica->ensemble.zab);
+    return mesh_queued_bytes(mesh, leader) < LIMIT_LINK_QUEUE_BYTES / 2 &&
+           mesh_load(mesh, leader).waiting_messages < LIMIT_LINK_QUEUE_MESSAGES / 2;
+}
+
 int peers_forward(struct replica *replica, const struct peer_forward *forward)
 {
     const struct member *leader = peers_find(replica, zab_leader(replica->ensemble.zab));
     if (!leader || !leader->greeted || !replica->serving)
         return ERR_NO_QUORUM;
+    if (forward->session == 0 && !peers_have_room(replica))
+        return ERR_TOO_MANY;
     peers_send(replica, leader->id, &(struct peer_message){.kind = PEER_FORWARD, .forward = *forward});
     replica_wake(replica, 0); /* The caller may be outside a turn of the loop. */
     return ERR_OK;

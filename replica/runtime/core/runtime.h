@@ -1,11 +1,12 @@
 /*
  * runtime.h - what the parts of the replica's runtime share. Only files of replica/runtime include it.
  *
- * One turn of the loop receives messages from peers (peers.c) and mounts (messages.c), gives each request a zxid and
- * appends it (pipeline.c), sends it to the followers (follower.c), syncs once, applies what is committed, and streams
- * to the mounts (attach.c). Events for Zab (replica/zab) wait in `events`. ensemble.c delivers them, and carries out
- * Zab's actions. All parts run in the loop's thread, except the writing of snapshots (checkpoint.c), the
- * syncs of a slow disk (log_sync.h), and the stand-in for a loop that waits for the disk (stand_in.h).
+ * One turn of the loop receives messages from peers (peers.c) and mounts (messages.c), lets their requests go in turns
+ * (intake.h), gives each request a zxid and appends it (pipeline.c), sends it to the followers (follower.c), syncs
+ * once, applies what is committed, and streams to the mounts (attach.c). Events for Zab (replica/zab) wait in `events`.
+ * ensemble.c delivers them, and carries out Zab's actions. All parts run in the loop's thread, except the writing of
+ * snapshots (checkpoint.c), the syncs of a slow disk (log_sync.h), and the stand-in for a loop that waits for the disk
+ * (stand_in.h).
  *
  *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
  *  2. `recent` has every entry that is appended and not yet applied, except those that pipeline.c reads from the log.
@@ -26,6 +27,7 @@
 #include "proto/os/report.h"
 #include "proto/peer.h"
 #include "replica/runtime/core/clocks_state.h"
+#include "replica/runtime/core/intake.h"
 #include "replica/runtime/core/log_sync.h"
 #include "replica/runtime/core/progress.h"
 #include "replica/runtime/core/recent.h"
@@ -75,6 +77,8 @@ struct attachment {
     char host[LIMIT_HOST_BYTES], release[LIMIT_RELEASE_BYTES];
     uint64_t awaited_zxid; /* In ASKING, the zxid that must be applied before the answer; 0: not known yet */
     uint64_t applied;      /* the zxid that the mount had applied at its last heartbeat */
+    struct intake_lane lane;
+    bool detaches; /* Its DETACH waits behind requests that the lane holds. */
     struct stream stream;
     struct subscriber *subscriber;   /* a view's subscriptions; NULL if `stream` sends the client everything */
     uint64_t due_zxid;               /* the position that a view waits for */
@@ -352,6 +356,7 @@ struct replica {
     struct state *state;
     struct recent recent;
     struct session_table session_table;
+    struct intake intake;
     struct clocks clocks;
     bool clients_resend;    /* A client's request number is missing, so clients must resend unanswered requests. */
     struct changes changes; /* the changes of the current entry, for `subscriptions` and `zk` */
@@ -435,9 +440,12 @@ struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a 
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
 void peers_send_ballast(struct replica *replica, uint32_t id); /* see PEER_BALLAST_BYTES */
-/* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known. The requests of one turn leave
+/* Forwards a request to the leader. Returns ERR_NO_QUORUM if no leader is known, and ERR_TOO_MANY for a request
+ * without a session unless peers_have_room. The requests of one turn leave
  * together, at peers_flush. Otherwise the first would start a sync for which the others must wait. */
 int peers_forward(struct replica *replica, const struct peer_forward *forward);
 void peers_flush(struct replica *replica);
+/* Returns false while the link to the leader has filled half of its queue. */
+bool peers_have_room(const struct replica *replica);
 
 #endif

@@ -262,7 +262,8 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
 void attach_detach(struct replica *replica, struct attachment *attachment)
 {
     const struct live_session *session = session_table_find(&replica->session_table, attachment->session);
-    if (attachment->state != ATTACHED)
+    attachment->detaches = attachment->state == ATTACHED && attachment->lane.held;
+    if (attachment->state != ATTACHED || attachment->detaches)
         return;
     if (!session)
         attachment_send(replica, attachment, &(struct message){.kind = MESSAGE_DETACHED});
@@ -319,6 +320,9 @@ static void session_closed(struct replica *replica, const struct op_close_sessio
 
 void attach_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
+    const struct live_session *session = session_table_find(&replica->session_table, entry->session);
+    if (session && session->attachment && !result->none)
+        intake_applied(replica, &session->attachment->lane, entry->number);
     if (entry->request.kind == OP_CREATE_SESSION)
         session_created(replica, entry, result);
     else if (entry->request.kind == OP_CLOSE_SESSION && result->code == ERR_OK)
@@ -354,6 +358,7 @@ void attach_withdrawn(struct replica *replica)
 void attach_resend(struct replica *replica)
 {
     struct attachment *attachment;
+    intake_forget(&replica->intake);
     attachment_wake_all(replica);
     zk_resend(replica);
     DL_FOREACH(replica->mounts.attachments, attachment)
@@ -411,6 +416,7 @@ void attach_send_away(struct replica *replica)
 
 void attach_left(struct replica *replica, struct attachment *attachment)
 {
+    intake_leave(&replica->intake, &attachment->lane);
     stream_end(replica, &attachment->stream);
     views_end(replica, attachment);
     leader_queries_forget(replica, attachment);
@@ -446,6 +452,8 @@ bool attach_pump(struct replica *replica, uint64_t *due_ms)
     {
         if (attachment->state == ASKING && attachment->awaited_zxid)
             on_commit_point(replica, attachment, 0, attachment->awaited_zxid);
+        if (attachment->detaches)
+            attach_detach(replica, attachment);
         attach_send_past(replica, attachment);
         more |= pending_queries_pump(replica, attachment);
         /* A client without a session takes a snapshot for a backup or an export, which can wait. */
@@ -455,7 +463,8 @@ bool attach_pump(struct replica *replica, uint64_t *due_ms)
             attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the client has stopped reading its snapshot");
         if (!attachment->peer)
             remove_attachment(replica, attachment);
-        else if (attachment->state == ATTACHED && !attachment->queries && views_may_idle(attachment))
+        else if (attachment->state == ATTACHED && !attachment->queries && !attachment->detaches &&
+                 views_may_idle(attachment))
             make_idle(replica, attachment);
         if (next && clock_ms() >= until_ms) {
             go_on_with(replica, next);

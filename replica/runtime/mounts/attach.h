@@ -12,7 +12,7 @@ void attach_request(struct replica *replica, struct attachment *attachment, cons
 /* The answer to an ATTACH can wait for a slow disk or link, so heartbeats count before it if the session is proven. */
 bool attach_takes_heartbeat(const struct replica *replica, const struct attachment *attachment);
 
-/* Handles DETACH: closes the mount's session. */
+/* Handles DETACH: closes the mount's session, after the requests that wait for their turn. */
 void attach_detach(struct replica *replica, struct attachment *attachment);
 
 /* Implements replica->left: ends the attachment's stream, its view and its pending queries. */

@@ -15,6 +15,19 @@
 #include "replica/runtime/mounts/room.h"
 #include "replica/runtime/mounts/views.h"
 
+static void submit_in_turn(struct replica *replica, struct intake_lane *lane, const struct peer_forward *request)
+{
+    if (submit_request(replica, request, lane->owner, 0) != ERR_OK)
+        attachment_refuse(replica, lane->owner, ERR_BAD_FORMAT, "the client sent a request that is not understood");
+}
+
+static void ask_mount_again(struct replica *replica, struct intake_lane *lane)
+{
+    attachment_send(replica, lane->owner, &(struct message){.kind = MESSAGE_RESEND});
+}
+
+static const struct intake_calls mount_lane = {submit_in_turn, ask_mount_again};
+
 static void on_submit(struct replica *replica, struct attachment *attachment, const struct message_submit *submit)
 {
     if (attachment->state != ATTACHED || !attachment->session) {
@@ -28,8 +41,7 @@ static void on_submit(struct replica *replica, struct attachment *attachment, co
     /* The latest submitter is served first: it waits for its result, while the others only wait for updates. */
     DL_DELETE(replica->mounts.attachments, attachment);
     DL_PREPEND(replica->mounts.attachments, attachment);
-    if (submit_request(replica, &request, attachment, 0) != ERR_OK)
-        attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the client sent a request that is not understood");
+    intake_offer(replica, &attachment->lane, &request);
     buffer_free(&instead);
 }
 
@@ -137,6 +149,7 @@ static void on_up(void *arg, struct peer *peer)
     struct attachment *attachment = mem_new(sizeof *attachment);
     attachment->replica = replica;
     attachment->peer = peer;
+    attachment->lane = intake_lane_new(&replica->intake, &mount_lane, attachment);
     principals_welcome(replica, attachment);
     room_count_link(replica, attachment->principal, true);
     peer_set_data(peer, attachment);

@@ -12,7 +12,6 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
-#include "replica/runtime/leader/submit.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/zk/port/port_tls.h"
 #include "replica/zk/quota.h"
@@ -86,6 +85,7 @@ static void answer_entry(struct zk *zk, const struct entry *entry, const struct 
     struct zk_link *link;
     zk_sessions_applied(zk, entry, result);
     if (entry->session && !result->none && (link = zk_session_find(zk, entry->session))) {
+        intake_applied(zk->replica, &link->lane, entry->number);
         zk_queue_applied(zk_client_queue(link->client), entry->number, result, &zk->replica->changes);
         zk_client_attend(link->client);
     }
@@ -149,25 +149,28 @@ static const struct request refused_request = {.kind = OP_CHECK, .check = {.vers
 static void propose(void *arg, uint64_t session, uint64_t number, const struct request *request)
 {
     struct zk *zk = arg;
+    struct zk_link *link = zk_session_find(zk, session);
+    if (!link)
+        return;
     int code = encode_request(request, &zk->request);
     if (code != ERR_OK) {
-        const struct zk_link *link = zk_session_find(zk, session);
-        if (link)
-            refusal_log(zk_client_queue(link->client), "refused a write that exceeds %u bytes in the log",
-                        LIMIT_REQUEST_BYTES);
+        refusal_log(zk_client_queue(link->client), "refused a write that exceeds %u bytes in the log",
+                    LIMIT_REQUEST_BYTES);
         code = encode_request(&refused_request, &zk->request);
     }
     assert(code == ERR_OK);
     const struct peer_forward forward = {
         .session = session, .number = number, .awaited = number, .request = {zk->request.at, zk->request.len}};
-    submit_request(zk->replica, &forward, NULL, 0);
+    intake_offer(zk->replica, &link->lane, &forward);
 }
 
 static void close_session(void *arg, uint64_t session)
 {
-    const struct zk *zk = arg;
+    struct zk *zk = arg;
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session, CLOSE_BY_OWNER}};
-    pipeline_propose_own(zk->replica, &close); /* If this fails, it is requested again under the next leader. */
+    /* After any other failure, the close is requested again under the next leader. */
+    if (pipeline_propose_own(zk->replica, &close) == ERR_TOO_MANY)
+        zk->closes_wait = true;
 }
 
 static void report_sessions(void *arg, const uint64_t *sessions, size_t count, uint64_t now_ms)
@@ -225,10 +228,16 @@ void zk_resend(struct replica *replica)
     replica->clients_resend = false;
     zk->resend = true;
     zk->opens_root = false;
-    for (struct zk_link *link = zk->by_session; link; link = link->hh.next) {
-        zk_queue_resend(zk_client_queue(link->client));
-        zk_client_attend(link->client);
-    }
+    for (struct zk_link *link = zk->by_session; link; link = link->hh.next)
+        zk_session_resend(link);
+}
+
+static void close_again(struct zk *zk)
+{
+    zk->closes_wait = false;
+    for (struct zk_link *link = zk->by_session; link; link = link->hh.next)
+        if (zk_queue_is_closing(zk_client_queue(link->client)))
+            zk_session_resend(link);
 }
 
 void zk_send_away(struct replica *replica)
@@ -270,6 +279,8 @@ bool zk_run(struct replica *replica)
         zk_port_limit_memory(zk->port, replica->leader.tree_room.memory_bytes);
     if (replica->clients_resend)
         zk_resend(replica);
+    if (zk->closes_wait && peers_have_room(replica))
+        close_again(zk);
     if (zk->resend && replica->serving)
         zk_sessions_ask_again(zk);
     if (reach_levels(zk))

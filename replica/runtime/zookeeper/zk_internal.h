@@ -25,6 +25,7 @@ struct zk_seats {
 struct zk_link {
     struct zk_link *prev, *next; /* in `asking` or `waiting`, unless it is LINK_OPEN */
     struct zk_client *client;
+    struct intake_lane lane;
     enum link_stage stage;
     uint64_t ticket;  /* LINK_ASKING */
     uint64_t session; /* 0: a new one */
@@ -64,6 +65,7 @@ struct zk {
     size_t level_count;
     uint64_t reached;    /* the newest ticket whose zxid is applied */
     bool resend;         /* Pending requests for sessions must be repeated. */
+    bool closes_wait;    /* The link to the leader had no room for a request to close a session. */
     bool has_guests;     /* Some links may be LINK_READ_ONLY. */
     bool opens_root;     /* The root's ACL list has been proposed. */
     uint64_t zxid;       /* the state's zxid, as the port knows it */
@@ -82,6 +84,8 @@ struct zk_link *zk_session_find(const struct zk *zk, uint64_t session);
 /* Begins the sessions of clients that waited for this replica to catch up, a few per turn. Returns true if more
  * remain. */
 bool zk_sessions_begin(struct zk *zk);
+/* Submits the client's unanswered requests again in its next turn. */
+void zk_session_resend(const struct zk_link *link);
 /* Repeats the requests to create or take over sessions, whose entries may have been lost. */
 void zk_sessions_ask_again(struct zk *zk);
 /* Returns whether clients that accept read-only mode are served in that mode now. */

@@ -31,6 +31,7 @@ static void link_move(struct zk *zk, struct zk_link *link, enum link_stage stage
 {
     struct zk_link **from = link->stage == LINK_ASKING ? &zk->asking : &zk->waiting;
     struct zk_link **to = stage == LINK_ASKING ? &zk->asking : &zk->waiting;
+    intake_leave(&zk->replica->intake, &link->lane);
     if (link->stage == LINK_OPEN)
         HASH_DELETE(hh, zk->by_session, link);
     else
@@ -185,7 +186,7 @@ static void begin_session(struct zk *zk, struct zk_link *link)
 
 static bool may_begin(const struct zk *zk)
 {
-    return zk->asking && zk->asking->ticket <= zk->reached;
+    return zk->asking && zk->asking->ticket <= zk->reached && peers_have_room(zk->replica);
 }
 
 bool zk_sessions_begin(struct zk *zk)
@@ -340,11 +341,31 @@ static uint32_t clamp_timeout(const struct zk *zk, int32_t timeout_ms)
     return timeout_ms > (int32_t)zk->timeout_max_ms ? zk->timeout_max_ms : (uint32_t)timeout_ms;
 }
 
+void zk_session_resend(const struct zk_link *link)
+{
+    zk_queue_resend(zk_client_queue(link->client));
+    zk_client_attend(link->client);
+}
+
+static void submit_for_client(struct replica *replica, struct intake_lane *lane, const struct peer_forward *request)
+{
+    (void)lane;
+    submit_request(replica, request, NULL, 0);
+}
+
+static void ask_client_again(struct replica *replica, struct intake_lane *lane)
+{
+    (void)replica;
+    zk_session_resend(lane->owner);
+}
+
 void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect)
 {
+    static const struct intake_calls calls = {submit_for_client, ask_client_again};
     struct zk *zk = arg;
     struct zk_link *link = mem_new(sizeof *link);
     link->client = client;
+    link->lane = intake_lane_new(&zk->replica->intake, &calls, link);
     link->stage = LINK_ASKING;
     link->session = (uint64_t)connect->session;
     link->seen = connect->seen_zxid > 0 ? (uint64_t)connect->seen_zxid : 0;
