@@ -70,9 +70,14 @@ file(GLOB holds_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/view/sub
 add_executable(view_planted unit/test_subscriptions.c ${holds_sources})
 target_compile_definitions(view_planted PRIVATE PACT_PLANT)
 target_link_libraries(view_planted PRIVATE pact_test_support pact_replica pact_state PkgConfig::CMOCKA)
-foreach(bug RANGE 1 5)
+# Each bug of replica/view/plant_view.h must cause its own failure. Another seed may meet another effect first.
+set(bug 0)
+foreach(failure "keeps a znode that is gone" "refuses a step of an entry" "refuses a step during a listing"
+        "has other names" "has an old state of a znode")
+  math(EXPR bug "${bug} + 1")
   add_test(NAME unit.view_planted_${bug} COMMAND view_planted ${bug})
-  set_tests_properties(unit.view_planted_${bug} PROPERTIES LABELS "unit;default" TIMEOUT 600 WILL_FAIL TRUE)
+  set_tests_properties(unit.view_planted_${bug} PROPERTIES LABELS "unit;default" TIMEOUT 600
+      ENVIRONMENT PACT_SEED=1 PASS_REGULAR_EXPRESSION "${failure}")
 endforeach()
 endif()
 

@@ -95,6 +95,8 @@ struct zab {
 
     /* Slowness. */
     struct zab_progress own;
+    uint64_t unmeasured_ms;  /* Messages until this time of the caller measure no round trip; UINT64_MAX: the loop still
+                                waits. */
     uint32_t told[FIGURES];  /* of the best quorum, as the leader last said */
     uint64_t sound_ping;     /* the last ping before this replica became slow */
     uint64_t served_ms;      /* when it last led or followed */

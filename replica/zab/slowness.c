@@ -69,6 +69,11 @@ bool zab_is_worth_waiting_for(const struct zab *zab, uint32_t delay_ms, uint64_t
     return zab->phase == ZAB_BROADCAST ? !zab_syncs_slower(zab, waited_ms) : !is_outdone_with(zab, delay_ms);
 }
 
+void zab_note_disk_wait(struct zab *zab)
+{
+    zab->unmeasured_ms = UINT64_MAX;
+}
+
 /* No phase of an election times out while the replica waits for its own disk. */
 void zab_set_progress(struct zab *zab, const struct zab_progress *progress)
 {

@@ -278,6 +278,8 @@ static void run(struct zab *zab, uint64_t now_ms)
     zab->run_ms += passed < most ? passed : most;
     if (now_ms > zab->now_ms)
         zab->now_ms = now_ms;
+    if (zab->unmeasured_ms == UINT64_MAX)
+        zab->unmeasured_ms = zab->now_ms + zab->timing.ping_ms;
 }
 
 /* --- events --- */
@@ -331,7 +333,8 @@ static void receive(struct zab *zab, struct peer *peer, const struct zab_message
     if (!peer->linked || !zab->started)
         return; /* what a link that was dropped has left */
     patience_heard(zab, peer);
-    round_trip_receive(&peer->round_trip, zab->now_ms, message);
+    if (zab->now_ms >= zab->unmeasured_ms)
+        round_trip_receive(&peer->round_trip, zab->now_ms, message);
     slowness_receive(zab, peer, message);
     peer->voter = message->voter;
     peer->spoke = true;

@@ -216,6 +216,8 @@ void zab_set_slow_link(struct zab *zab, uint32_t id, bool is_slow);
 bool zab_is_outdone(const struct zab *zab);
 /* Returns whether a quorum needs much less time for a sync than this. */
 bool zab_syncs_slower(const struct zab *zab, uint64_t sync_ms);
+/* Says that the loop is waiting for the disk. The messages that wait meanwhile then measure no round trip. */
+void zab_note_disk_wait(struct zab *zab);
 /* Returns whether a replica with this delay should send a beacon, after its loop has waited so long for the disk. */
 bool zab_is_worth_waiting_for(const struct zab *zab, uint32_t delay_ms, uint64_t waited_ms);
 /* Returns whether this replica has lately resigned because of its links. */

@@ -42,13 +42,13 @@ add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
 # With this seed, a new worker fetches an open file of a large directory.
 add_test(NAME sim.open_file_cost COMMAND sim --seed 1798619823356)
 # With this seed, a host behind a thin link tries several servers, and must renew its session between the trials.
-add_test(NAME sim.thin_trials COMMAND sim --slow --seed 1012)
+add_test(NAME sim.thin_trials COMMAND sim --scene 4 --seed 1012)
 # With these seeds, a mount reads from a slow replica without a leader, while the other replicas have elected one.
-add_test(NAME sim.reads_behind_thin_input COMMAND sim --slow --seed 1798631601211)
-add_test(NAME sim.reads_behind_thin_output COMMAND sim --slow --seed 1798631601363)
+add_test(NAME sim.reads_behind_thin_input COMMAND sim --scene 1 --seed 1798631601211)
+add_test(NAME sim.reads_behind_thin_output COMMAND sim --scene 1 --seed 1798631601363)
 # With these seeds, a mount falls behind at a replica with thin links: by large changes, and by many small ones.
-add_test(NAME sim.large_changes_late COMMAND sim --slow --seed 1798632118309)
-add_test(NAME sim.small_changes_late COMMAND sim --slow --seed 1798632119719)
+add_test(NAME sim.large_changes_late COMMAND sim --scene 1 --seed 1798632118309)
+add_test(NAME sim.small_changes_late COMMAND sim --scene 1 --seed 1798632119719)
 add_test(NAME sim.slow COMMAND sim --slow --count 32)
 set_tests_properties(sim.seeds sim.slow sim.thin_trials sim.reads_behind_thin_input sim.reads_behind_thin_output
     sim.large_changes_late sim.small_changes_late sim.uncommitted_digest sim.open_file_cost

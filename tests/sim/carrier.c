@@ -106,7 +106,7 @@ static void on_frame(void *arg, const void *frame, size_t len)
     struct cluster *cluster = carrier->cluster;
     struct packet *packet = packet_new(frame, len, false);
     struct event event = {.run = run_frame, .end = carrier->other, .other = carrier->end, .tag = carrier->number};
-    if (is_open(carrier)) {
+    if (is_open(carrier) && !network_is_cut(cluster, carrier->end, carrier->other)) {
         network_carry(cluster, event, packet, len + TCP_HEADER_BYTES);
         return;
     }

@@ -16,8 +16,9 @@
  *   ExactlyOnce, Fifo   each request at most once, those of a session in their order unless they overtake
  *   Moved               nothing is done that a ZooKeeper client asked over a connection that lost the session
  *   NotDone             what a mount was told is certainly not done is not done
- *   Expiry              a session's close for silence comes after its mount has taken it for gone: before its locks are
- *                       granted to others, and its ephemerals vanish
+ *   Expiry              a session's close for silence comes after its client has taken it for gone: before its locks
+ *                       are granted to others, and its ephemerals vanish
+ *   Holders             no two of ZooKeeper's clients believe at one moment that they hold one lock (zk.h)
  *   Exclusion           never two holders in conflict, nor a grant while a program elsewhere counts on one
  *   Queue               first come, first served; each waiter is granted once, as soon as nothing is in its way
  *   LockLost            no lock goes but by its owner or with its session; none outlives its session

@@ -148,6 +148,12 @@ static void check_expires(struct cluster *cluster, uint64_t session)
     }
 }
 
+static bool is_of_client(const struct cluster *cluster, const struct entry *entry)
+{
+    struct session_info info;
+    return state_session(cluster->check->state, entry->session, &info) && info.client;
+}
+
 /* What the old connection of a ZooKeeper client still had under way: it is void. */
 static bool is_left_behind(const struct cluster *cluster, const struct entry *entry)
 {
@@ -182,7 +188,11 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
     assert(code == ERR_OK);
     if (!drafts_recognize(cluster, entry, &cluster->encoded))
         return;
-    struct op *op = find_op(cluster, fingerprint(cluster->encoded.at, cluster->encoded.len, 0));
+    const uint64_t hash = is_of_client(cluster, entry) ? zk_hash_request(&asked)
+                                                       : fingerprint(cluster->encoded.at, cluster->encoded.len, 0);
+    if (hash == 0)
+        return;
+    struct op *op = find_op(cluster, hash);
     if (!op && entry->request.drafted != 0 && result->code == ERR_ACCESS) { /* The log may lack a refused part. */
         note_logged_result(cluster->check, entry->zxid);
         return;
@@ -202,7 +212,7 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
     op->applied_code = result->code;
     if (!entry->request.beside_draft)
         check_fifo(cluster, op, entry->session);
-    zk_judge_op(cluster, op);
+    zk_judge_op(cluster, op, entry->session);
 }
 
 /* --- the end --- */

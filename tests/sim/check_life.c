@@ -53,7 +53,7 @@ static void seen(struct cluster *cluster, const struct change *change, const str
 {
     struct check *check = cluster->check;
     struct known_node *node = find(check, change->id);
-    if (change->kind == CHANGE_CREATE && !node && !tree_has(check->state, change->parent))
+    if (change->kind == CHANGE_CREATE && !node && !change->reshaped && !tree_has(check->state, change->parent))
         made(check, entry, change->id);
     else if (change->kind == CHANGE_DELETE && node) {
         judge_end(cluster, node, entry);

@@ -16,6 +16,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/slow.h"
+#include "tests/sim/tcp.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/zk.h"
 
@@ -252,6 +253,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
                                               .phase_ms = (uint32_t)pick_between(cluster, 300, 2000)};
     if (!options->calm && chance(cluster, 150))
         cluster->counter_last = (uint32_t)pick_between(cluster, 3, 200);
+    if (chance(cluster, 300) && !options->regions && !options->slow) /* The small requests of a run then wait too. */
+        cluster->intake_bytes = pick_between(cluster, 1, 4 * (uint64_t)KIB);
     if (options->slow) {
         cluster->options = (struct cluster_options){.slow = options->slow,
                                                     .calm = true,
@@ -259,6 +262,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
                                                     .snapshot_every = (uint32_t)pick_between(cluster, 300, 2000)};
         cluster->large_files = cluster->has_drafts = false;
         cluster->timing = (struct zab_timing){0};
+        if (options->slow == SLOW_SEQUEL && chance(cluster, 300)) /* The silence is then longer than some sessions. */
+            cluster->timing = (struct zab_timing){.ping_ms = ZAB_PING_MS, .silence_ms = LINK_SILENCE_MS};
         cluster->counter_last = 0;
         cluster->carriers = carriers_new();
     }
@@ -289,6 +294,7 @@ static void take_down(struct cluster *cluster)
     free(cluster->queue.heap);
     faults_free(cluster->faults);
     zk_clients_free(cluster->zk);
+    tcp_free_all(cluster);
     tree_work_free(cluster->tree);
     drafts_free(cluster->drafts);
     files_free(cluster->files);

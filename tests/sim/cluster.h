@@ -14,7 +14,7 @@
  *   workload.c  what programs ask for: registers, lifetimes and locks; tree.c: renames, links, modes and grants
  *   drafts.c    requests that are sent in parts
  *   files/      programs that use open files, and the rules of writing (files.h)
- *   zk.c        ZooKeeper's clients, who change replicas with requests under way
+ *   zk*.c       ZooKeeper's clients, who take a lock and change replicas; tcp.c: their connections
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
  *   slow.c      disks and links that stay slow; carrier.c: the real links of those runs
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
@@ -42,7 +42,7 @@ enum {
 struct cluster;
 
 /* What becomes slow in a run (slow.h). */
-enum slow_scene { SLOW_NOTHING, SLOW_MINORITY, SLOW_DISKS, SLOW_MEMBER, SLOW_MOUNT, SLOW_LINKS };
+enum slow_scene { SLOW_NOTHING, SLOW_MINORITY, SLOW_DISKS, SLOW_MEMBER, SLOW_MOUNT, SLOW_LINKS, SLOW_SEQUEL };
 
 struct cluster_options {
     uint64_t seed;
@@ -73,6 +73,7 @@ struct cluster_counts {
     uint64_t locked, granted, ephemerals, timed_out; /* at once; to waiters; gone with a session; by their TTL */
     uint64_t changes;                                /* of who votes */
     uint64_t moves;                                  /* of ZooKeeper's clients, to another connection */
+    uint64_t client_locks, client_expiries;          /* of ZooKeeper's clients: locks taken; sessions lost */
     uint64_t denied;                                 /* requests of who might only read by then */
     uint64_t postponed;                              /* requests that the leader could not try yet */
     uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
@@ -133,6 +134,7 @@ struct cluster {
     bool large_files, has_drafts;
     bool had_large_directory; /* The large files of a directory have exceeded LIMIT_LISTED_CONTENT_BYTES. */
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
+    size_t intake_bytes;      /* the limits of each replica's intake; 0: the usual ones */
     struct zab_timing timing; /* of all replicas */
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */
     uint64_t tree_bytes;      /* With small disks: the size of a snapshot of the largest tree so far. */
@@ -141,6 +143,7 @@ struct cluster {
     struct server *servers[SERVERS_MAX];
     struct mount *mounts[MOUNTS_MAX];
     struct zk_clients *zk;
+    struct tcp *connections; /* all that those clients have made (tcp.h) */
     struct tree_work *tree;
     struct drafts *drafts;
     struct files *files; /* NULL without options.files */

@@ -28,6 +28,7 @@ static const char usage[] =
     "this\n"
     "  --regions       the replicas are 160 ms apart, and lose 1 % of their packets\n"
     "  --slow          disks or links become slow and stay so, in place of all other faults\n"
+    "  --scene N       as --slow, with this enum slow_scene of cluster.h\n"
     "  --no-files      no program uses open files\n"
     "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
     "  --duration MS\n"
@@ -68,16 +69,18 @@ static void print_counts(uint64_t seeds, const struct cluster_counts *c, double 
            " synced reads; %" PRIu64 " crashes (%" PRIu64 " of power), %" PRIu64 " partitions, %" PRIu64
            " disks lost, %" PRIu64 " snapshots sent, %" PRIu64 " truncations, %" PRIu64
            " sessions expired; locks: %" PRIu64 " held at once, %" PRIu64 " granted to waiters; %" PRIu64
-           " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, %" PRIu64
-           " changes of who votes; %" PRIu64 " denied; %" PRIu64 " drafts, %" PRIu64 " resumed, %" PRIu64
-           " cut; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64 " changes told, %" PRIu64 " holds, %" PRIu64
-           " let go; open files: %" PRIu64 " programs, %" PRIu64 " commits, %" PRIu64 " counted, %" PRIu64
-           " restored; space: %" PRIu64 " drops of history, %" PRIu64 " full disks, %" PRIu64 " snapshots not stored\n",
+           " ephemerals gone, %" PRIu64 " TTLs; %" PRIu64 " moves of clients, with %" PRIu64 " locks and %" PRIu64
+           " lost sessions; %" PRIu64 " changes of who votes; %" PRIu64 " denied; %" PRIu64 " drafts, %" PRIu64
+           " resumed, %" PRIu64 " cut; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64 " changes told, %" PRIu64
+           " holds, %" PRIu64 " let go; open files: %" PRIu64 " programs, %" PRIu64 " commits, %" PRIu64
+           " counted, %" PRIu64 " restored; space: %" PRIu64 " drops of history, %" PRIu64 " full disks, %" PRIu64
+           " snapshots not stored\n",
            seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written,
            c->unknown, c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots,
-           c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->changes,
-           c->denied, c->drafts, c->resumed_drafts, c->cut_drafts, c->steps, c->reloads, c->told, c->holds, c->let_go,
-           c->programs, c->commits, c->counted, c->restored, c->history_drops, c->full_disks, c->failed_installs);
+           c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->client_locks,
+           c->client_expiries, c->changes, c->denied, c->drafts, c->resumed_drafts, c->cut_drafts, c->steps, c->reloads,
+           c->told, c->holds, c->let_go, c->programs, c->commits, c->counted, c->restored, c->history_drops,
+           c->full_disks, c->failed_installs);
 }
 
 static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts *sum)
@@ -85,8 +88,11 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
     struct cluster_options options = run->options;
     struct outcome outcome;
     options.seed = current_seed = seed;
-    if (run->slow) /* The slow minority has the most forms, and gets half of the seeds. */
-        options.slow = seed % 2 ? SLOW_MINORITY : (enum slow_scene)(SLOW_DISKS + seed / 2 % 4);
+    /* The slow minority and the sequel have the most forms, and get a third of the seeds each. */
+    if (run->slow && !options.slow)
+        options.slow = seed % 3 == 0   ? SLOW_MINORITY
+                       : seed % 3 == 1 ? SLOW_SEQUEL
+                                       : (enum slow_scene)(SLOW_DISKS + seed / 3 % 4);
     options.liveness = run->liveness || (!run->single && !run->slow && seed % 5 == 0);
     options.small_disks |= mix(seed) % 3 == 0 && !options.large_files && !options.calm;
     if (options.duration_ms == 0)
@@ -192,6 +198,10 @@ static bool parse_option(struct run *run, int option)
     case 'w':
         run->slow = true;
         return true;
+    case 'W':
+        run->slow = true;
+        run->options.slow = (enum slow_scene)strtoul(optarg, NULL, 10);
+        return run->options.slow >= SLOW_MINORITY && run->options.slow <= SLOW_SEQUEL;
     case 'n':
         run->options.files = false;
         return true;
@@ -212,16 +222,27 @@ static bool parse_option(struct run *run, int option)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
-        {"slow", no_argument, NULL, 'w'},           {"no-files", no_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},          {"small-disks", no_argument, NULL, 'D'},
-        {"count", required_argument, NULL, 'C'},    {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},
+        {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},
+        {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},
+        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},
+        {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},
+        {"regions", no_argument, NULL, 'R'},
+        {"slow", no_argument, NULL, 'w'},
+        {"no-files", no_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},
+        {"small-disks", no_argument, NULL, 'D'},
+        {"count", required_argument, NULL, 'C'},
+        {"scene", required_argument, NULL, 'W'},
+        {NULL, 0, NULL, 0},
     };
     struct run run = {.options.files = true, .jobs = 1};
     int option;

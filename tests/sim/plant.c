@@ -7,8 +7,10 @@
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/runtime/zookeeper/zk.h"
 #include "replica/view/leaving.h"
 #include "replica/view/plant_view.h"
+#include "replica/zk/lease.h"
 #include "tests/sim/wrap.h"
 
 enum sim_bug sim_planted;
@@ -25,6 +27,9 @@ WRAP(leader_query_heartbeat);
 WRAP(leader_query_level);
 WRAP(leader_queries_ask);
 WRAP(zab_shown);
+WRAP(zk_lease_lets_send);
+WRAP(zk_lease_ends_connection);
+WRAP(zk_stand_in);
 WRAP(attach_send_away);
 WRAP(attach_request);
 WRAP(attach_stream);
@@ -100,6 +105,22 @@ void __wrap_attach_send_away(struct replica *replica)
     if (!PLANTED(HEARTBEAT_WITHOUT_QUORUM) || !replica_is_alone(replica, clock_ms()) ||
         replica->ensemble.install.peer || !replica_is_committed(replica))
         __real_attach_send_away(replica);
+}
+
+bool __wrap_zk_lease_lets_send(const struct zk_lease *lease, uint64_t now_ms)
+{
+    return PLANTED(NO_LEASE) || __real_zk_lease_lets_send(lease, now_ms);
+}
+
+bool __wrap_zk_lease_ends_connection(const struct zk_lease *lease, uint64_t now_ms)
+{
+    return !PLANTED(NO_LEASE) && __real_zk_lease_ends_connection(lease, now_ms);
+}
+
+void __wrap_zk_stand_in(struct replica *replica)
+{
+    if (!PLANTED(NO_STAND_IN))
+        __real_zk_stand_in(replica);
 }
 
 /* --- what mounts are shown --- */

@@ -40,6 +40,8 @@ enum sim_bug {
     SIM_ALWAYS_WHOLE,             /* each change of a file sends all its content */
     SIM_PART_LOST,                /* the second part of a draft arrives as zeros */
     SIM_HEARTBEATS_WAIT,          /* heartbeats wait behind bulk data */
+    SIM_NO_LEASE,                 /* a replica serves a ZooKeeper client whose session no leader confirms */
+    SIM_NO_STAND_IN,              /* nobody ends a lease while the loop waits for the disk */
     SIM_LAG_NOT_TOLD,             /* a mount does not learn that it is behind */
 };
 extern enum sim_bug sim_planted;

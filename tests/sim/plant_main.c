@@ -27,7 +27,8 @@ struct bug {
     enum state_bug state;
     enum view_bug subscriptions;
     enum written_bug written;
-    const char *checker; /* the invariant that it is to try; NULL: any may find it */
+    const char *checker; /* Only this invariant counts as finding the bug. */
+    const char *text;    /* If it is not NULL, the violation's text must contain it. */
     /* Some bugs show only under faults that rarely meet by chance. Their runs get those faults alone, so that a few
      * seeds find them however the product's timing changes. */
     struct cluster_options run;
@@ -35,102 +36,104 @@ struct bug {
     uint64_t first_seed;
 };
 
-#define ZAB(bug)   .name = "zab:" #bug, .zab = BUG_##bug
-#define SIM(bug)   .name = #bug, .sim = SIM_##bug
-#define STATE(bug) .name = "state:" #bug, .state = STATE_BUG_##bug
-#define HOLDS(bug) .name = "holds:" #bug, .subscriptions = VIEW_BUG_##bug
-#define FILES(bug) .name = "files:" #bug, .written = WRITTEN_BUG_##bug, .run.files = true
-#define F(fault)   (1u << (fault))
+#define ZAB(bug, by)   .checker = (by), .name = "zab:" #bug, .zab = BUG_##bug
+#define SIM(bug, by)   .checker = (by), .name = #bug, .sim = SIM_##bug
+#define STATE(bug, by) .checker = (by), .name = "state:" #bug, .state = STATE_BUG_##bug
+#define HOLDS(bug, by) .checker = (by), .name = "holds:" #bug, .subscriptions = VIEW_BUG_##bug
+#define FILES(bug, by) .checker = (by), .name = "files:" #bug, .written = WRITTEN_BUG_##bug, .run.files = true
+#define F(fault)       (1u << (fault))
 
 /* BUG_OLD_ENTRY is not among them: whoever leaves a leader resets the link to it, so that nothing of an older term is
  * on its way any more. What it guards against comes only through a link that lets it through. */
 static const struct bug bugs[] = {
-    {ZAB(ACK_BEFORE_FSYNC)},
-    {ZAB(EPOCH_BEFORE_HISTORY), .run = {.faults = F(MID_TURN) | F(POWER_MIDWAY) | F(ROTATE), .servers = 3},
-     .first_seed = 341},
-    {ZAB(NEW_LEADER_EARLY), .first_seed = 21},
-    {ZAB(HISTORY_KEPT)},
-    {ZAB(OVER_TRUNCATION)},
-    {ZAB(UNDER_TRUNCATION)},
-    {ZAB(DUPLICATE_REFUSED)},
-    {ZAB(OLD_COMMIT)},
-    {ZAB(OLD_QUEUE)},
-    {ZAB(ROLLOVER)},
-    {ZAB(LONELY_EPOCH), .run = {.faults = F(ROTATE) | F(SPLIT) | F(ISOLATE)}},
-    {ZAB(MINORITY)},
-    {ZAB(NON_VOTER), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
-    {ZAB(LONELY_BARRIER), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}, .first_seed = 107},
-    {ZAB(NEW_LIST_ALONE), .run.members = true},
-    {ZAB(SECOND_CHANGE), .run.members = true, .first_seed = 69},
-    {ZAB(EARLY_BEFORE_FSYNC), .run.servers = 3},
-    {ZAB(EARLY_WITHOUT_VOTE), .run = {.members = true, .servers = 3}},
-    {ZAB(EARLY_IN_MINORITY), .run.servers = 5},
-    {ZAB(EARLY_IN_CHANGE), .run = {.members = true, .servers = 3}},
-    {ZAB(BARRIER_AT_COMMIT), .checker = "Sync", .run = {.faults = F(CLOG), .servers = 3}},
-    {ZAB(SLOW_LEADER_STAYS), .checker = "Bound", .run.slow = SLOW_MINORITY},
-    {ZAB(NO_TIME_FOR_DISKS), .checker = "Elected", .run.slow = SLOW_DISKS},
-    {ZAB(ONLY_WHOLE_ENTRIES), .checker = "CatchUp", .run.slow = SLOW_MEMBER},
-    {SIM(HEARTBEATS_WAIT), .checker = "Session", .run.slow = SLOW_MOUNT},
-    {SIM(LAG_NOT_TOLD), .checker = "Stale", .run.slow = SLOW_MEMBER},
-    {SIM(PREDICTED_BEHIND), .checker = "Predicted", .run = {.grants = true, .faults = F(CLOG), .servers = 3}},
-    {SIM(SNAPSHOT_NOT_DURABLE), .run = {.faults = F(WIPE) | F(POWER)}},
-    {SIM(TRUNCATE_FAILURE_IGNORED), .run = {.faults = F(FULL_DISK) | F(ISOLATE)}},
-    {SIM(NUMBERS_NOT_IN_SNAPSHOT)},
-    {SIM(NUMBERS_SURVIVE_TERM), .run = {.faults = F(ISOLATE), .servers = 3, .liveness = true}},
-    {SIM(DUPLICATES_PROPOSED)},
-    {SIM(GAP_PROPOSED)},
-    {SIM(LEASE_BY_WALL_CLOCK), .run = {.faults = F(CLOCK_JUMP)}},
-    {SIM(NO_GRACE), .first_seed = 26},
-    {SIM(HEARTBEAT_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
-    {SIM(BARRIER_WITHOUT_QUORUM), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}, .first_seed = 94},
-    {SIM(STREAM_UNCOMMITTED)},
-    {SIM(EPOCHS_NOT_DURABLE)},
-    {SIM(WIPED_VOTER), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
-    {SIM(RENEWED_ON_ACK), .run = {.faults = F(MOUNT_PAUSE)}},
-    {SIM(LEADER_ACKS_ALONE), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}, .first_seed = 86},
-    {SIM(HEARTBEAT_NOT_HEARD)},
-    {SIM(TTL_UNCHECKED)},
-    {SIM(TTL_TRIED_ONCE), .run.liveness = true},
-    {SIM(WAITERS_NOT_IN_SNAPSHOT)},
-    {SIM(WAITER_HOLDS)},
-    {STATE(READERS_IGNORED)},
-    {STATE(QUEUE_JUMPED)},
-    {STATE(LAST_FIRST)},
-    {STATE(GRANTED_TWICE)},
-    {STATE(NO_WAKE_UP)},
-    {STATE(LOCKS_LEFT)},
-    {STATE(EPHEMERAL_LEFT)},
-    {STATE(TTL_BY_MTIME)},
-    {STATE(NUMBERS_GO_ON)},
-    {STATE(DRAFT_LEFT), .checker = "Leftover", .run.drafts = true},
-    {SIM(PART_LOST), .checker = "Whole", .run.drafts = true},
-    {HOLDS(MOVED_AWAY)},
-    {HOLDS(NO_LEAVE)},
-    {HOLDS(LET_GO)},
-    {HOLDS(OTHER_NAME)},
-    {HOLDS(CONTENT_AGAIN), .checker = "Cost"},
-    {HOLDS(NO_BORDER), .checker = "Secret"},
-    {HOLDS(NOTHING_MISSED), .checker = "Told"},
-    {SIM(ATTACHED_BEHIND), .checker = "Position", .run.faults = F(CLOG) | F(ISOLATE) | F(LOSSY) | F(MOUNT_CUT)},
-    {SIM(CROSSED_LISTING), .checker = "View"},
-    {SIM(CHANGE_TOLD_TWICE), .checker = "Told"},
-    {SIM(CHANGE_NOT_TOLD), .checker = "Told"},
-    {SIM(SIBLINGS_SHOWN), .checker = "Secret"},
-    {SIM(CONTENT_NOT_WITHHELD), .checker = "Secret"},
-    {SIM(ALWAYS_WHOLE), .checker = "Cost"},
-    {FILES(WRITER_MISSES_BUFFER), .checker = "OneFile"},
-    {FILES(NOBODY_WAITS), .checker = "Rewrite"},
-    {FILES(TRUNCATION_COMES_LAST), .checker = "Later"},
-    {FILES(ONLY_OWN_BUFFERS), .checker = "Announced"},
-    {FILES(END_MOVES_ON), .checker = "Reader"},
-    {FILES(KILL_DROPS_ALL), .checker = "Killed"},
-    {FILES(GROWTH_TRUNCATES), .checker = "Later"},
-    {FILES(CLOSE_NOT_AWAITED), .checker = "Committed"},
-    {FILES(ONLY_NAMED_FILE), .checker = "Announced"},
-    {FILES(ATTR_FIRST), .checker = "Attributes"},
-    {FILES(APPEND_ANNOUNCES), .checker = "Rewrite"},
-    {FILES(READER_FOLLOWS), .checker = "Reader"},
-    {FILES(TIME_OF_COMMIT), .checker = "Times"},
+    {ZAB(ACK_BEFORE_FSYNC, "Durability")},
+    {ZAB(EPOCH_BEFORE_HISTORY, "Fatal"), .run = {.faults = F(MID_TURN) | F(POWER_MIDWAY) | F(ROTATE), .servers = 3}},
+    {ZAB(NEW_LEADER_EARLY, "Durability")},
+    {ZAB(HISTORY_KEPT, "PrefixConsistency")},
+    {ZAB(OVER_TRUNCATION, "Log")},
+    {ZAB(UNDER_TRUNCATION, "PrefixConsistency")},
+    {ZAB(DUPLICATE_REFUSED, "Fatal")},
+    {ZAB(OLD_COMMIT, "InitialHistory")},
+    {ZAB(OLD_QUEUE, "PrimaryIntegrity")},
+    {ZAB(ROLLOVER, "Liveness")},
+    {ZAB(LONELY_EPOCH, "Fatal"), .run = {.faults = F(ROTATE) | F(SPLIT) | F(ISOLATE)}},
+    {ZAB(MINORITY, "Durability")},
+    {ZAB(NON_VOTER, "Leadership"), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
+    {ZAB(LONELY_BARRIER, "Expiry"), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {ZAB(NEW_LIST_ALONE, "Durability"), .run.members = true},
+    {ZAB(SECOND_CHANGE, "Durability"), .run.members = true},
+    {ZAB(EARLY_BEFORE_FSYNC, "Durability"), .run.servers = 3},
+    {ZAB(EARLY_WITHOUT_VOTE, "Durability"), .run = {.members = true, .servers = 3}},
+    {ZAB(EARLY_IN_MINORITY, "Durability"), .run.servers = 5},
+    {ZAB(EARLY_IN_CHANGE, "Durability"), .run = {.members = true, .servers = 3}},
+    {ZAB(BARRIER_AT_COMMIT, "Sync"), .run = {.faults = F(CLOG), .servers = 3}},
+    {ZAB(SLOW_LEADER_STAYS, "Bound"), .run.slow = SLOW_MINORITY},
+    {ZAB(NO_TIME_FOR_DISKS, "Elected"), .run.slow = SLOW_DISKS},
+    {ZAB(ONLY_WHOLE_ENTRIES, "CatchUp"), .run.slow = SLOW_MEMBER},
+    {ZAB(REMEMBERED_STALL, "Failover"), .run.slow = SLOW_SEQUEL},
+    {SIM(NO_LEASE, "Holders"), .run.slow = SLOW_SEQUEL},
+    {SIM(NO_STAND_IN, "Holders"), .run.slow = SLOW_SEQUEL},
+    {SIM(HEARTBEATS_WAIT, "Session"), .run.slow = SLOW_MOUNT},
+    {SIM(LAG_NOT_TOLD, "Stale"), .run.slow = SLOW_MEMBER},
+    {SIM(PREDICTED_BEHIND, "Predicted"), .run = {.grants = true, .faults = F(CLOG), .servers = 3}},
+    {SIM(SNAPSHOT_NOT_DURABLE, "Disk"), .run = {.faults = F(WIPE) | F(POWER)}},
+    {SIM(TRUNCATE_FAILURE_IGNORED, "PrefixConsistency"), .run = {.faults = F(FULL_DISK) | F(ISOLATE)}},
+    {SIM(NUMBERS_NOT_IN_SNAPSHOT, "Digest")},
+    {SIM(NUMBERS_SURVIVE_TERM, "ExactlyOnce"), .run = {.faults = F(ISOLATE), .servers = 3, .liveness = true}},
+    {SIM(DUPLICATES_PROPOSED, "ExactlyOnce")},
+    {SIM(GAP_PROPOSED, "ExactlyOnce")},
+    {SIM(LEASE_BY_WALL_CLOCK, "Expiry"), .run = {.faults = F(CLOCK_JUMP)}},
+    {SIM(NO_GRACE, "Expiry")},
+    {SIM(HEARTBEAT_WITHOUT_QUORUM, "Expiry"), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(BARRIER_WITHOUT_QUORUM, "Sync"), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(STREAM_UNCOMMITTED, "Agreement")},
+    {SIM(EPOCHS_NOT_DURABLE, "Leadership")},
+    {SIM(WIPED_VOTER, "Leadership"), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
+    {SIM(RENEWED_ON_ACK, "Expiry"), .run = {.faults = F(MOUNT_PAUSE)}},
+    {SIM(LEADER_ACKS_ALONE, "Expiry"), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {SIM(HEARTBEAT_NOT_HEARD, "Expiry")},
+    {SIM(TTL_UNCHECKED, "Ttl")},
+    {SIM(TTL_TRIED_ONCE, "Ttl"), .run.liveness = true},
+    {SIM(WAITERS_NOT_IN_SNAPSHOT, "Digest")},
+    {SIM(WAITER_HOLDS, "Exclusion")},
+    {STATE(READERS_IGNORED, "Exclusion")},
+    {STATE(QUEUE_JUMPED, "Queue")},
+    {STATE(LAST_FIRST, "Queue")},
+    {STATE(GRANTED_TWICE, "Queue")},
+    {STATE(NO_WAKE_UP, "Queue")},
+    {STATE(LOCKS_LEFT, "Queue")},
+    {STATE(EPHEMERAL_LEFT, "Ephemerals")},
+    {STATE(TTL_BY_MTIME, "Ttl")},
+    {STATE(NUMBERS_GO_ON, "Moved")},
+    {STATE(DRAFT_LEFT, "Leftover"), .run.drafts = true},
+    {SIM(PART_LOST, "Whole"), .run.drafts = true},
+    {HOLDS(MOVED_AWAY, "View")},
+    {HOLDS(NO_LEAVE, "Told")},
+    {HOLDS(LET_GO, "Told")},
+    {HOLDS(OTHER_NAME, "Told")},
+    {HOLDS(CONTENT_AGAIN, "Cost")},
+    {HOLDS(NO_BORDER, "Secret")},
+    {HOLDS(NOTHING_MISSED, "Told")},
+    {SIM(ATTACHED_BEHIND, "Position"), .run.faults = F(CLOG) | F(ISOLATE) | F(LOSSY) | F(MOUNT_CUT)},
+    {SIM(CROSSED_LISTING, "View")},
+    {SIM(CHANGE_TOLD_TWICE, "Told")},
+    {SIM(CHANGE_NOT_TOLD, "Told")},
+    {SIM(SIBLINGS_SHOWN, "Secret")},
+    {SIM(CONTENT_NOT_WITHHELD, "Secret")},
+    {SIM(ALWAYS_WHOLE, "Cost")},
+    {FILES(WRITER_MISSES_BUFFER, "OneFile")},
+    {FILES(NOBODY_WAITS, "Rewrite")},
+    {FILES(TRUNCATION_COMES_LAST, "Later")},
+    {FILES(ONLY_OWN_BUFFERS, "Announced")},
+    {FILES(END_MOVES_ON, "Reader")},
+    {FILES(KILL_DROPS_ALL, "Killed")},
+    {FILES(GROWTH_TRUNCATES, "Later")},
+    {FILES(CLOSE_NOT_AWAITED, "Committed")},
+    {FILES(ONLY_NAMED_FILE, "Announced")},
+    {FILES(ATTR_FIRST, "Attributes")},
+    {FILES(APPEND_ANNOUNCES, "Rewrite")},
+    {FILES(READER_FOLLOWS, "Reader")},
+    {FILES(TIME_OF_COMMIT, "Times")},
 };
 enum { BUGS = sizeof bugs / sizeof bugs[0] };
 
@@ -138,6 +141,8 @@ enum { BUGS = sizeof bugs / sizeof bugs[0] };
 struct report {
     uint64_t seed;
     char checker[24];
+    char text[256];
+    enum { FOUND, ABORTED } end;
 };
 
 static struct report report;
@@ -149,19 +154,19 @@ static void tell(void)
     _exit(written == (ssize_t)sizeof report ? 0 : 1);
 }
 
-/* An assertion of the code under test finds it as well. */
+/* A bug may also trip an assertion or cause a crash, which shows nothing about the simulator's checks. */
 static void on_abort(int number)
 {
     strcpy(report.checker, number == SIGABRT ? "an assertion" : number == SIGPROF ? "no end" : "a crash");
+    report.end = ABORTED;
     tell();
 }
 
-/* A bug of the ensemble changes the whole run, so an invariant of views that fails then may have another cause. */
-static bool is_found_by(const struct bug *bug, const char *checker)
+/* Without a bug, every violation counts. */
+static bool is_found_by(const struct bug *bug, const struct outcome *outcome)
 {
-    if (bug->checker)
-        return strcmp(checker, bug->checker) == 0;
-    return !bug->name || bug->subscriptions != VIEW_BUG_NONE || !strstr("View Kept Told Secret Cost", checker);
+    return !bug->name ||
+           (strcmp(outcome->checker, bug->checker) == 0 && (!bug->text || strstr(outcome->text, bug->text)));
 }
 
 static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
@@ -182,9 +187,10 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
         options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
         setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = RUN_S}, NULL);
         cluster_run(&options, &outcome);
-        if (!outcome.failed || !is_found_by(bug, outcome.checker))
+        if (!outcome.failed || !is_found_by(bug, &outcome))
             continue;
         memcpy(report.checker, outcome.checker, sizeof report.checker);
+        snprintf(report.text, sizeof report.text, "%.200s", outcome.text);
         tell();
     }
     _exit(0);
@@ -214,16 +220,20 @@ static bool find_violation(const struct bug *bug, uint64_t from, uint64_t count,
 static bool try_bug(const struct bug *bug, uint64_t from, uint64_t count)
 {
     struct report found, without;
-    if (!find_violation(bug, from, count, &found)) {
-        printf("%-28s NOT CAUGHT in %" PRIu64 " seeds\n", bug->name, count);
-        return false;
-    }
+    uint64_t seed = from;
+    do {
+        if (!find_violation(bug, seed, from + count - seed, &found)) {
+            printf("%-28s NOT CAUGHT by %s in %" PRIu64 " seeds\n", bug->name, bug->checker, count);
+            return false;
+        }
+        seed = found.seed + 1;
+    } while (found.end == ABORTED);
     if (find_violation(&(struct bug){.run = bug->run}, found.seed, 1, &without)) {
         printf("%-28s seed %" PRIu64 " FAILS WITHOUT THE BUG (faults %#x): %s\n", bug->name, found.seed,
                bug->run.faults, without.checker);
         return false;
     }
-    printf("%-28s caught at seed %" PRIu64 " by %s\n", bug->name, found.seed, found.checker);
+    printf("%-28s caught at seed %" PRIu64 " by %s: %s\n", bug->name, found.seed, found.checker, found.text);
     return true;
 }
 

@@ -9,6 +9,8 @@
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/replica.h"
 #include "tests/sim/members.h"
+#include "tests/sim/tcp.h"
+#include "tests/sim/zk.h"
 #include "tests/support/error_name.h"
 
 /* --- running --- */
@@ -123,12 +125,19 @@ uint64_t server_stalled_until(const struct server *server)
     return server->process.stalled_us;
 }
 
+bool server_waits_for_disk(const struct server *server)
+{
+    const uint64_t sync_done_us = server->loop.sync.request ? server->loop.sync.done_us : 0;
+    return number_max(server->process.blocked_us, sync_done_us) > server->cluster->now_us + ZAB_PING_MS * MS;
+}
+
 void server_stall(struct server *server, uint64_t for_us)
 {
     struct process *process = &server->process;
     process->stalled_us = number_max(process->stalled_us, server->cluster->now_us) + for_us;
     event_put_off(server->cluster, server->index, process->stalled_us);
     network_end_stalls(server->cluster, server->index);
+    tcp_server_stops(server);
 }
 
 void server_go_on(struct server *server)
@@ -153,16 +162,18 @@ static int open_replica(struct server *server)
     const struct server_command *command = &server->command;
     char addresses[SERVERS_MAX][2][32], text[512];
     struct replica_member members[SERVERS_MAX];
-    struct replica_options options = {.id = server->id,
-                                      .data = "data",
-                                      .members = members,
-                                      .adopt = command->adopt,
-                                      .recover = command->recover,
-                                      .recover_stays = command->recover_stays,
-                                      .restore = command->restore,
-                                      .snapshot_every_entries = server->snapshot_every,
-                                      .history.span_ms = server->disk_bytes ? LIMIT_HISTORY_MS : 0,
-                                      .ends_quickly = true};
+    struct replica_options options = {
+        .id = server->id,
+        .data = "data",
+        .members = members,
+        .adopt = command->adopt,
+        .recover = command->recover,
+        .recover_stays = command->recover_stays,
+        .restore = command->restore,
+        .snapshot_every_entries = server->snapshot_every,
+        .history.span_ms = server->disk_bytes ? LIMIT_HISTORY_MS : 0,
+        .zookeeper = {.address = SERVER_HOST ":2181", .timeout_min_ms = ZK_TIMEOUT_LEAST_MS},
+        .ends_quickly = true};
     for (uint32_t id = 1; id <= SERVERS_MAX; id++) {
         const size_t i = options.member_count;
         if (command->machines[id] == 0)
@@ -187,6 +198,8 @@ static int open_replica(struct server *server)
 static void begin(struct server *server)
 {
     server->life = ++server->lives;
+    if (server->cluster->intake_bytes)
+        server->replica->intake.flight_limit = server->replica->intake.held_limit = server->cluster->intake_bytes;
     watch_begin(server);
     network_end_lives(server->cluster, server->index);
     replica_begin(server->replica);
@@ -227,6 +240,7 @@ void server_crash(struct server *server, enum power power)
     note(cluster, 'C', server->index, power);
     cluster->outcome->counts.crashes++;
     cluster->outcome->counts.power_losses += power == POWER_LOST;
+    tcp_server_dies(server, power);
     end_process(server);
     network_end_dies(cluster, server->index);
     if (power == POWER_LOST)

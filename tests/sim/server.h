@@ -24,6 +24,7 @@ struct server *server_new(struct cluster *cluster, unsigned index); /* not runni
 void server_free(struct server *server);
 uint64_t server_life(const struct server *server); /* 0: it is down; else which of its lives this is */
 uint64_t server_stalled_until(const struct server *server);
+bool server_waits_for_disk(const struct server *server); /* for longer than a healthy disk takes */
 
 /* --- what may happen to it --- */
 

@@ -38,9 +38,13 @@ struct loop {
     uv_idle_t *idle;
     uv_idle_cb run_idle; /* NULL: it is stopped */
     uv_poll_t *poll;
-    uv_poll_cb run_poll;
     uint64_t readable_us; /* when a link has something for the replica; UINT64_MAX: none has */
     struct loop_work snapshot, sync;
+    /* The rest is for the ZooKeeper port (tcp.h). */
+    uv_stream_t *listener;
+    uv_poll_t *client_poll;
+    struct tcp *connections;        /* a utlist */
+    struct closing_handle *closing; /* the handles whose callbacks have yet to run */
 };
 
 /* A role that Zab has given the replica, with the zxids of that moment. */

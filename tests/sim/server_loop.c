@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "proto/base/number.h"
+#include "tests/sim/tcp.h"
 
 /* A turn takes no simulated time. Without this delay, a replica that runs turn after turn would stop the clock. */
 enum { IDLE_US = 20 };
@@ -53,6 +54,8 @@ static void plan(struct server *server)
     const uint64_t now_us = server->cluster->now_us, clock_us = clock_ns() / 1000;
     const struct loop_work *work = first_work(loop);
     uint64_t at_us = number_min(loop->readable_us, work ? work->done_us : UINT64_MAX);
+    if (tcp_is_ready(server))
+        at_us = now_us;
     if (loop->run_idle)
         at_us = number_min(at_us, now_us + IDLE_US);
     if (timer) {
@@ -64,7 +67,7 @@ static void plan(struct server *server)
         process_wake(&server->process, at_us > now_us ? at_us - now_us : 0);
 }
 
-/* One callback runs at a time, because it may block the process. Each of them but the worker's runs a whole turn. */
+/* One callback runs at a time, because it may block the process. Most of them run a whole turn. */
 void loop_run(struct server *server)
 {
     struct loop *loop = &server->loop;
@@ -75,9 +78,11 @@ void loop_run(struct server *server)
         finish_work(server, work);
     } else if (timer && timer->due_ms <= clock_ms()) {
         run_timer(timer);
+    } else if (tcp_is_ready(server)) {
+        tcp_run(server);
     } else if (readable) {
         loop->readable_us = UINT64_MAX;
-        loop->run_poll(loop->poll, 0, UV_READABLE);
+        loop->poll->poll_cb(loop->poll, 0, UV_READABLE);
     } else if (loop->run_idle) {
         loop->run_idle(loop->idle);
     }
@@ -112,6 +117,8 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
     (void)mode;
     for (struct loop_work *work; (work = first_work(&server->loop));)
         finish_work(server, work);
+    while (server->loop.closing)
+        tcp_run(server);
     return 0;
 }
 
@@ -134,8 +141,19 @@ void uv_stop(uv_loop_t *loop)
 
 void uv_close(uv_handle_t *handle, uv_close_cb closed)
 {
-    (void)handle;
-    assert(!closed);
+    if (closed)
+        tcp_close_handle(handle, closed);
+}
+
+uint64_t uv_hrtime(void)
+{
+    return clock_ns();
+}
+
+uint64_t uv_now(const uv_loop_t *loop)
+{
+    (void)loop;
+    return clock_ms();
 }
 
 int uv_queue_work(uv_loop_t *loop, uv_work_t *req, uv_work_cb work_cb, uv_after_work_cb after_work_cb)
@@ -184,10 +202,12 @@ int uv_timer_stop(uv_timer_t *handle)
     return 0;
 }
 
+/* The port's own idle handle comes second, and serves only TLS. */
 int uv_idle_init(uv_loop_t *loop, uv_idle_t *idle)
 {
     (void)loop;
-    server_running()->loop.idle = idle;
+    if (!server_running()->loop.idle)
+        server_running()->loop.idle = idle;
     return 0;
 }
 
@@ -203,20 +223,23 @@ int uv_idle_stop(uv_idle_t *idle)
     return uv_idle_start(idle, NULL);
 }
 
+/* Only the ZooKeeper port has a real descriptor. */
 int uv_poll_init(uv_loop_t *loop, uv_poll_t *handle, int fd)
 {
     (void)loop;
-    (void)handle;
-    (void)fd;
+    if (fd >= 0)
+        server_running()->loop.client_poll = handle;
     return 0;
 }
 
-/* The port and the mesh have the same callback, which reads both. */
+/* The port for mounts and the mesh have the same callback, which reads both. */
 int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb)
 {
+    struct loop *loop = &server_running()->loop;
     (void)events;
-    server_running()->loop.poll = handle;
-    server_running()->loop.run_poll = cb;
+    handle->poll_cb = cb;
+    if (handle != loop->client_poll)
+        loop->poll = handle;
     return 0;
 }
 

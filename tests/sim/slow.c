@@ -7,12 +7,15 @@
 #include "tests/sim/carrier.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/server.h"
+#include "tests/sim/zk.h"
 
 enum {
     STEP_MS = 500,
     SOONEST_BOUND_MS = 3000, /* This bound holds once the slow parts have shown themselves. */
     BOUND_MS = DEFAULT_OP_TIMEOUT_MS,
     SETTLE_MS = 15000,
+    ELECTION_MS = 250, /* what a failover may take beyond the silence */
+    ELECTION_SYNCS = 5,
     STALE_STEPS = 10,
     LEAST_RATE = 2000,   /* These bytes a second carry the heartbeats and the small writes. */
     ENOUGH_RATE = 50000, /* These bytes a second are well above what the programs write. */
@@ -71,6 +74,19 @@ static unsigned find_leader(const struct cluster *cluster)
             return i;
     }
     return cluster->server_count;
+}
+
+/* Returns whether every replica leads or follows, and has no slow sync under way. */
+static bool has_recovered(const struct scene *scene)
+{
+    const struct cluster *cluster = scene->cluster;
+    for (unsigned i = 0; i < cluster->server_count; i++) {
+        struct server_view view;
+        server_view(cluster->servers[i], &view);
+        if (!(view.leading || view.following) || server_waits_for_disk(cluster->servers[i]))
+            return false;
+    }
+    return true;
 }
 
 static void play(struct scene *scene, uint64_t for_ms)
@@ -175,12 +191,13 @@ static void play_slow_disks(struct scene *scene)
     const uint64_t sync_ms = pick_scale(cluster, 150, 5000);
     struct server *leader = cluster->servers[find_leader(cluster) % cluster->server_count];
     scene->bound_ms = 0;
-    scene->keeps_sessions = false;
     for (unsigned i = 0; i < cluster->server_count; i++)
         slow_down_disk(cluster, i, sync_ms);
     play(scene, pick(cluster, 2) * 2 * sync_ms);
     if (chance(cluster, 700))
         server_crash(leader, PROCESS_KILLED);
+    /* No leader confirms a session during an election, which takes several syncs. */
+    scene->keeps_sessions = server_life(leader) != 0 || ELECTION_SYNCS * sync_ms < DEFAULT_SESSION_TIMEOUT_MS;
     if (server_life(leader) == 0 && chance(cluster, 700))
         server_start(leader);
     play(scene, 3000 + 20 * sync_ms);
@@ -250,13 +267,86 @@ static void play_thin_ensemble(struct scene *scene)
     play(scene, STEP_MS);
 }
 
+/* The disks of all replicas stall once, or those of some. Half of the stalls come with a warning. */
+static void stall_disks(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    const uint64_t stall_ms = pick_scale(cluster, 300, 5000);
+    const uint64_t which = chance(cluster, 600) ? UINT64_MAX : pick(cluster, 1u << cluster->server_count);
+    const uint64_t steps_ms[] = {pick(cluster, 2) * 200, stall_ms, 0};
+    scene->bound_ms = 0;
+    for (size_t step = 0; step < 3; step++) {
+        for (unsigned i = 0; i < cluster->server_count; i++)
+            if (which >> i & 1)
+                slow_down_disk(cluster, i, steps_ms[step]);
+        play(scene, step < 2 ? STEP_MS : 0);
+    }
+    /* A sync that has begun keeps its time, and a new epoch takes two syncs at once. */
+    for (uint64_t left_ms = 3 * stall_ms + STEP_MS; left_ms >= STEP_MS && !has_recovered(scene); left_ms -= STEP_MS)
+        play(scene, STEP_MS);
+}
+
+enum blow { BLOW_KILL, BLOW_POWER, BLOW_FREEZE, BLOW_CUT, BLOW_HANG, BLOWS };
+
+static void strike(struct cluster *cluster, unsigned index, enum blow blow, uint64_t for_ms)
+{
+    static const char *const names[BLOWS] = {"is killed", "loses its power", "freezes", "is cut off",
+                                             "has a disk that hangs"};
+    trace(cluster, "fault: %u %s", index + 1, names[blow]);
+    if (blow == BLOW_KILL || blow == BLOW_POWER)
+        server_crash(cluster->servers[index], blow == BLOW_KILL ? PROCESS_KILLED : POWER_LOST);
+    else if (blow == BLOW_FREEZE)
+        server_stall(cluster->servers[index], for_ms * MS);
+    else if (blow == BLOW_HANG)
+        server_slow_disk(cluster->servers[index], for_ms * MS);
+    for (unsigned other = 0; other < cluster->server_count && blow == BLOW_CUT; other++) {
+        if (other == index)
+            continue;
+        network_cut(cluster, index, other, true);
+        network_cut(cluster, other, index, true);
+    }
+}
+
+/* The bound is that of a healthy ensemble. A hang begins only with the next write. */
+static void await_failover(struct scene *scene, unsigned fallen)
+{
+    struct cluster *cluster = scene->cluster;
+    const uint64_t terms = cluster->outcome->counts.leaders;
+    const uint64_t bound_ms = (cluster->timing.silence_ms ? cluster->timing.silence_ms : ZAB_SILENCE_MS) + ELECTION_MS;
+    for (unsigned i = 0; i < cluster->mount_count; i++)
+        work_touch(cluster->mounts[i], "k0");
+    cluster_pass(cluster, bound_ms);
+    if (cluster->outcome->counts.leaders == terms)
+        violated(cluster, "Failover", "nobody has followed replica %u as the leader within %" PRIu64 " ms", fallen + 1,
+                 bound_ms);
+}
+
+/* A stall, a recovery, and then the loss of the leader or of the replica at which a client holds the lock. */
+static void play_sequel(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    const uint64_t for_ms = 2 * (uint64_t)ZK_TIMEOUT_MOST_MS;
+    stall_disks(scene);
+    play(scene, pick(cluster, 4000));
+    const unsigned holder = zk_hold_lock(cluster, for_ms), leader = find_leader(cluster);
+    if (leader == cluster->server_count) {
+        violated(cluster, "Elected", "no leader has been elected after the stall");
+        return;
+    }
+    const unsigned fallen = holder < cluster->server_count && chance(cluster, 500) ? holder : leader;
+    strike(cluster, fallen, (enum blow)pick(cluster, BLOWS), for_ms);
+    if (fallen == leader)
+        await_failover(scene, fallen);
+    play(scene, BOUND_MS / 2);
+    scene->bound_ms = SOONEST_BOUND_MS;
+    play(scene, for_ms - BOUND_MS / 2 - LINK_SILENCE_MS);
+}
+
 void slow_run(struct cluster *cluster)
 {
-    static void (*const plays[])(struct scene *) = {[SLOW_MINORITY] = play_slow_minority,
-                                                    [SLOW_DISKS] = play_slow_disks,
-                                                    [SLOW_MEMBER] = play_thin_member,
-                                                    [SLOW_MOUNT] = play_thin_mount,
-                                                    [SLOW_LINKS] = play_thin_ensemble};
+    static void (*const plays[])(struct scene *) = {
+        [SLOW_MINORITY] = play_slow_minority, [SLOW_DISKS] = play_slow_disks,    [SLOW_MEMBER] = play_thin_member,
+        [SLOW_MOUNT] = play_thin_mount,       [SLOW_LINKS] = play_thin_ensemble, [SLOW_SEQUEL] = play_sequel};
     struct scene scene = {.cluster = cluster, .bound_ms = BOUND_MS, .keeps_sessions = true};
     play(&scene, 3000);
     plays[cluster->options.slow](&scene);

@@ -33,6 +33,7 @@ struct mount {
 };
 
 struct run {
+    bool is_listing; /* Entries are applied between the steps of a listing. */
     struct workload workload;
     struct state *state;
     struct subscriptions *subscriptions;
@@ -63,7 +64,8 @@ static void assert_same_locks(const struct state *state, const struct state *vie
 
 static void assert_has_all_names(const struct state *view, const struct node *real, const struct node *seen)
 {
-    assert_int_equal(node_children(real), node_children(seen));
+    if (node_children(real) != node_children(seen))
+        fail_msg("a whole directory of the view has other names");
     for (const struct node *child = node_first_child(real); child != NULL; child = child->next)
         assert_non_null(tree_child(view, seen, node_name(child)));
 }
@@ -71,14 +73,16 @@ static void assert_has_all_names(const struct state *view, const struct node *re
 static void assert_same_node(struct run *run, const struct state *view, const struct node *seen)
 {
     const struct node *real = tree_entry(run->state, seen->id);
-    assert_non_null(real);
+    if (real == NULL)
+        fail_msg("the view keeps a znode that is gone");
     assert_int_equal(real->parent == NULL ? 0 : real->parent->id, seen->parent == NULL ? 0 : seen->parent->id);
     assert_true(bytes_equal(node_name(real), node_name(seen)));
     run->nodes++;
     run->absent += data_is_absent(node_data(seen));
     if (node_is_partial(seen))
         return; /* The view gets neither the times nor the number of children. */
-    assert_true(digest_node(real) == digest_node(seen));
+    if (digest_node(real) != digest_node(seen))
+        fail_msg("the view has an old state of a znode");
     if (!node_is_link(seen))
         assert_same_locks(run->state, view, seen->id);
     if (node_has_names(seen)) {
@@ -119,7 +123,8 @@ static void take_step(struct run *run, struct mount *mount, struct bytes step)
     uint64_t had[8];
     for (size_t i = 0; i < sizeof had / sizeof *had; i++)
         had[i] = random_content(run, mount->view);
-    assert_int_equal(view_install(mount->view, step, &mount->step), ERR_OK);
+    if (view_install(mount->view, step, &mount->step) != ERR_OK)
+        fail_msg("the view refuses a step %s", run->is_listing ? "during a listing" : "of an entry");
     for (size_t i = 0; i < sizeof had / sizeof *had; i++)
         assert_false(state_node(mount->view, had[i]) && data_is_absent(node_data(state_node(mount->view, had[i]))));
     mount->installed += step.len;
@@ -151,6 +156,7 @@ static void deliver(struct run *run, struct mount *mount)
     do {
         more = subscriber_work(run->subscriptions, mount->subscriber, run->state);
         take_owed(run, mount);
+        run->is_listing = more;
         if (more && entries-- > 0) /* a listing goes on while the tree changes */
             apply_next(run);
     } while (more);

@@ -25,7 +25,9 @@ static size_t cost_of(const struct peer_forward *request)
 
 struct intake intake_new(void)
 {
-    return (struct intake){.pace = pace_new(INTAKE_WINDOW_BYTES, LIMIT_IN_FLIGHT_BYTES)};
+    return (struct intake){.flight_limit = LIMIT_IN_FLIGHT_BYTES,
+                           .held_limit = LIMIT_HELD_BYTES,
+                           .pace = pace_new(INTAKE_WINDOW_BYTES, LIMIT_IN_FLIGHT_BYTES)};
 }
 
 struct intake_lane intake_lane_new(const struct intake *intake, const struct intake_calls *calls, void *owner)
@@ -109,7 +111,7 @@ static bool has_room_for(const struct replica *replica, const struct peer_forwar
 {
     const struct intake *intake = &replica->intake;
     const size_t window_bytes =
-        request->request.len <= INTAKE_SMALL_BYTES ? LIMIT_IN_FLIGHT_BYTES : intake->pace.window_bytes;
+        request->request.len <= INTAKE_SMALL_BYTES ? intake->flight_limit : intake->pace.window_bytes;
     return intake->flight_bytes < window_bytes && peers_have_room(replica);
 }
 
@@ -175,7 +177,7 @@ void intake_offer(struct replica *replica, struct intake_lane *lane, const struc
     if (request->number == info.last_number + 1) { /* Whatever the lane has is void, or is about to come again. */
         intake_leave(intake, lane);
     } else if (request->number != lane->accepted + 1 ||
-               (lane->held && intake->held_bytes + cost_of(request) > LIMIT_HELD_BYTES)) {
+               (lane->held && intake->held_bytes + cost_of(request) > intake->held_limit)) {
         if (request->number > lane->accepted)
             note_lack(replica, lane);
         return;

@@ -53,6 +53,7 @@ struct intake {
     uint64_t virtual_bytes;   /* what a lane would have sent if it had always waited */
     uint64_t generation;
     size_t flight_bytes, held_bytes;
+    size_t flight_limit, held_limit;    /* bytes, as in rules 3 and 4; the simulator lowers them */
     struct pace pace;                   /* the window for large requests */
     struct {                            /* the one request whose time is being measured */
         const struct intake_lane *lane; /* NULL: none */

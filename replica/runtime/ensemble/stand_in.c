@@ -20,6 +20,7 @@ void stand_in_act(struct replica *replica, uint64_t waited_ms)
     if (clock_ms() - replica->progress.turn_ms < ZAB_PING_MS)
         return;
     zk_stand_in(replica);
+    zab_note_disk_wait(replica->ensemble.zab);
     if (replica->ensemble.mesh &&
         zab_is_worth_waiting_for(replica->ensemble.zab, progress_delay_ms(replica), waited_ms))
         mesh_send_beacons(replica->ensemble.mesh);

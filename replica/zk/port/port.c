@@ -257,12 +257,12 @@ static void on_tick(uv_timer_t *timer)
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     const struct zk_port *port = poll->data;
-    struct epoll_event ready[PORT_TURN_READS];
+    void *ready[PORT_TURN_READS];
     (void)status;
     (void)events;
-    const int count = epoll_wait(port->epoll, ready, PORT_TURN_READS, 0);
-    for (int i = 0; i < count; i++)
-        zk_client_read(ready[i].data.ptr);
+    const size_t count = port_socket_find_readable(port->epoll, ready);
+    for (size_t i = 0; i < count; i++)
+        zk_client_read(ready[i]);
 }
 
 static void on_connection(uv_stream_t *stream, int status)

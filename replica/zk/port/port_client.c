@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
-#include <unistd.h>
 #include <utlist.h>
 
 #include "proto/base/number.h"
@@ -41,17 +39,10 @@ static void on_client_closed(uv_handle_t *handle)
     zk_port_free_if_closed(port);
 }
 
-int zk_client_socket(const struct zk_client *client)
-{
-    int fd = -1;
-    uv_fileno((const uv_handle_t *)&client->socket, &fd);
-    return fd;
-}
-
 static void stop_reading(struct zk_client *client)
 {
     if (client->reading)
-        epoll_ctl(client->port->epoll, EPOLL_CTL_DEL, zk_client_socket(client), NULL);
+        port_socket_unwatch(client->port->epoll, &client->socket);
     client->reading = false;
 }
 
@@ -391,7 +382,7 @@ void zk_client_read(struct zk_client *client)
         zk_client_attend(client);
         return;
     }
-    const ssize_t len = read(zk_client_socket(client), port->input, wanted);
+    const ssize_t len = port_socket_read(&client->socket, port->input, wanted);
     if (len < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (len < 0 || (len == 0 && client->state == ENDING)) {
@@ -418,9 +409,8 @@ void zk_client_read(struct zk_client *client)
 
 static void go_on_reading(struct zk_client *client)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
     if (!client->reading && !client->hung_up && !client->closing && bytes_wanted(client) > 0)
-        client->reading = epoll_ctl(client->port->epoll, EPOLL_CTL_ADD, zk_client_socket(client), &event) == 0;
+        client->reading = port_socket_watch(client->port->epoll, &client->socket);
 }
 
 void zk_client_read_tls(struct zk_client *client)

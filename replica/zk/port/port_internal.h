@@ -9,6 +9,7 @@
 
 #include "replica/zk/lease.h"
 #include "replica/zk/port/port.h"
+#include "replica/zk/port/port_socket.h"
 #include "replica/zk/port/port_tls.h"
 
 /*
@@ -142,7 +143,6 @@ static inline void zk_client_schedule(struct zk_client *client)
     DL_APPEND2(port->line, client, line_prev, line_next);
 }
 
-int zk_client_socket(const struct zk_client *client); /* the descriptor, or -1 */
 /* Serves a client for one turn, and adds to the counts of requests and bytes. Returns true if work is left. */
 bool zk_client_run(struct zk_client *client, size_t *requests, size_t *bytes);
 /* Schedules the next step of the client's TLS handshake. */

@@ -1,7 +1,4 @@
 /* port_lease.c - reports the sessions of the clients, and ends the connections whose lease has run out (lease.h). */
-#include <sys/ioctl.h>
-#include <sys/socket.h>
-
 #include "proto/os/clock.h"
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
@@ -42,15 +39,6 @@ void zk_port_report_sessions(struct zk_port *port)
     }
 }
 
-/* An orderly end would wait behind the data in the socket, and that data would keep the client trusting. Connecting to
- * AF_UNSPEC resets the connection, and leaves the descriptor to its owner. */
-static void reset_connection(const struct zk_client *client)
-{
-    const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
-    if (connect(zk_client_socket(client), &nowhere, sizeof nowhere) != 0)
-        shutdown(zk_client_socket(client), SHUT_RDWR);
-}
-
 /* The port cannot hear a client from which it does not read. */
 static bool is_unread(const struct zk_client *client)
 {
@@ -72,7 +60,7 @@ bool zk_client_keep_lease(struct zk_client *client, uint64_t now_ms)
     if (!must_end(client, now_ms))
         return is_unread(client) || zk_lease_is_unconfirmed(&client->lease);
     refusal_log(&client->queue, "closing the connection, because no leader has confirmed the session in time");
-    reset_connection(client);
+    port_socket_reset(&client->socket); /* An orderly end would come behind data that keeps the client trusting. */
     zk_client_close(client);
     return true;
 }
@@ -81,12 +69,11 @@ void zk_port_stand_in(struct zk_port *port)
 {
     const uint64_t now_ms = clock_boot_ms();
     for (struct zk_client *client = port->clients; client; client = client->next) {
-        int unread_bytes = 0;
         if (client->state != CONNECTED || !zk_lease_has_run_out(&client->lease, now_ms))
             continue;
-        if (ioctl(zk_client_socket(client), FIONREAD, &unread_bytes) == 0 && unread_bytes > 0)
+        if (port_socket_has_input(&client->socket))
             zk_lease_hear(&client->lease, now_ms);
         if (must_end(client, now_ms))
-            reset_connection(client);
+            port_socket_reset(&client->socket);
     }
 }

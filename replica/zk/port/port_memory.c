@@ -10,8 +10,6 @@
  * one connection bound the rest of its memory.
  */
 #include <assert.h>
-#include <linux/sockios.h>
-#include <sys/ioctl.h>
 #include <utlist.h>
 
 #include "proto/base/number.h"
@@ -144,11 +142,8 @@ void zk_client_count_memory(struct zk_client *client)
 /* Bytes count when the client has acknowledged them, since the kernel takes more only after a long pause. */
 static uint64_t count_transferred(struct zk_client *client)
 {
-    int fd = -1, unacknowledged = 0;
-    if (client->writing && uv_fileno((const uv_handle_t *)&client->socket, &fd) == 0)
-        ioctl(fd, SIOCOUTQ, &unacknowledged);
     return client->holder.moved - uv_stream_get_write_queue_size((const uv_stream_t *)&client->socket) -
-           (uint64_t)unacknowledged;
+           (client->writing ? port_socket_unacknowledged(&client->socket) : 0);
 }
 
 /* Ticks are counted instead of time, so that a stall of the replica is not held against the client. */
