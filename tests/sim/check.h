@@ -10,6 +10,7 @@
  *   InitialHistory      a follower that serves has delivered its leader's initial history
  *   PrimaryIntegrity    a primary has delivered what of earlier ones is ever delivered, before it broadcasts
  * And of the whole:
+ *   Epochs              a replica saves an epoch after that epoch's history, and before it serves in that epoch
  *   Durability          what is committed is durable on a majority of those that vote
  *   Digest              equal states at equal zxids, on replicas and mounts; equal results
  *   Acknowledged        no acknowledged write is lost, or has another result than the state machine gave

@@ -17,6 +17,7 @@ enum sim_bug sim_planted;
 enum view_bug view_planted;
 enum written_bug written_planted;
 
+WRAP(intake_offer);
 WRAP(submit_request);
 WRAP(session_table_number);
 WRAP(session_table_withdraw);
@@ -40,6 +41,14 @@ WRAP(view_write_file);
 WRAP(view_write_node);
 
 /* --- the numbers of requests --- */
+
+/* Both the intake and the leader look for gaps, so the bug must pass both. */
+void __wrap_intake_offer(struct replica *replica, struct intake_lane *lane, const struct peer_forward *request)
+{
+    if (PLANTED(GAP_PROPOSED) && request->number > lane->accepted)
+        lane->accepted = request->number - 1;
+    __real_intake_offer(replica, lane, request);
+}
 
 int __wrap_submit_request(struct replica *replica, const struct peer_forward *request, struct attachment *attachment,
                           uint32_t peer)

@@ -139,6 +139,11 @@ int __wrap_store_append(struct store *store, uint64_t zxid, struct bytes entry)
     if (server->dead)
         return ERR_IO;
     log_follow(server);
+    if (zxid <= store_last_zxid(store)) {
+        violated(server->cluster, "Leadership", "replica %u gives %llx to two proposals", server->id,
+                 (unsigned long long)zxid);
+        return ERR_IO;
+    }
     int code = __real_store_append(store, zxid, entry);
     space_check(server, code);
     if (code != ERR_OK)
@@ -170,6 +175,10 @@ int __wrap_store_truncate(struct store *store, uint64_t zxid)
 int __wrap_store_set_epochs(struct store *store, struct epochs epochs)
 {
     struct server *server = server_running();
+    if (epochs.current > store_epochs(store).current && store_durable_zxid(store) < server->initial_history &&
+        !server->dead)
+        violated(server->cluster, "Epochs", "replica %u saves epoch %u before that epoch's history is durable",
+                 server->id, epochs.current);
     int code = PLANTED(EPOCHS_NOT_DURABLE) ? ERR_OK : __real_store_set_epochs(store, epochs);
     space_check(server, code);
     if (code != ERR_OK)

@@ -79,6 +79,7 @@ struct server {
     /* The process. */
     uint64_t life, lives; /* life 0: down */
     struct replica *replica;
+    uint64_t initial_history; /* the last zxid in the history of the leader that it follows; 0: none */
     struct role role;
     struct loop loop;
     struct port *port;

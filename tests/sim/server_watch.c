@@ -97,6 +97,9 @@ void __wrap_peers_untell(struct replica *replica)
     __real_peers_untell(replica);
     if (server->dead || !replica->serving)
         return;
+    if (store_epochs(replica->store).current != role->epoch)
+        violated(server->cluster, "Epochs", "replica %u serves in epoch %u, which it has not saved", server->id,
+                 role->epoch);
     if (role->leads)
         check_leads(server->cluster, server->id, role->epoch, role->last, role->committed);
     else
@@ -128,6 +131,8 @@ static void see_action(struct server *server, const struct zab *zab, const struc
 {
     struct cluster *cluster = server->cluster;
     note(cluster, 'A', action->kind, (uint64_t)action->peer << 48 ^ action->zxid);
+    if (zab_role(zab) != ZAB_FOLLOWING)
+        server->initial_history = 0;
     if (action->kind == ZAB_ROLE && action->role != ZAB_LOOKING)
         server->role = (struct role){action->role == ZAB_LEADING, action->epoch, zab_last(zab), zab_committed(zab)};
     else if (action->kind == ZAB_FATAL)
@@ -140,6 +145,8 @@ void __wrap_zab_step(struct zab *zab, const struct zab_event *event, struct zab_
 {
     struct server *server = server_running();
     size_t next = update->count;
+    if (event->kind == ZAB_RECEIVE && event->message->kind == ZAB_NEW_LEADER && event->peer == zab_leader(zab))
+        server->initial_history = event->message->zxid;
     __real_zab_step(zab, event, update);
     for (; next < update->count && !server->dead; next++)
         see_action(server, zab, &update->list[next]);
