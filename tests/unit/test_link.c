@@ -281,6 +281,19 @@ static void a_recorded_conversation_cannot_be_played_back(void **state)
     free(recording);
 }
 
+static void a_beacon_is_counted_and_is_no_message(void **state)
+{
+    (void)state;
+    pair_open();
+    link_send_beacon(pair.replica.link);
+    link_send_beacon(pair.replica.link);
+    pair_wait(2 * LINK_PING_MS);
+    assert_int_equal(link_load(pair.client.link).beacons, 2);
+    assert_int_equal(link_load(pair.replica.link).beacons, 0);
+    assert_int_equal(pair.client.messages, 0);
+    pair_assert_undisturbed();
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, pair_setup, pair_teardown)
 
 int main(void)
@@ -298,6 +311,7 @@ int main(void)
         CASE(nothing_forged_disturbs_a_link_that_is_up),
         CASE(a_second_hello_does_not_end_the_link),
         CASE(a_recorded_conversation_cannot_be_played_back),
+        CASE(a_beacon_is_counted_and_is_no_message),
     };
     return cmocka_run_group_tests(tests, pair_setup_keys, NULL);
 }

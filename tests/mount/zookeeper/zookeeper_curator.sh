@@ -5,12 +5,12 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_leaders.common
 . "$(dirname "$0")/../support/zookeeper_leaders.common"
-[[ -e /usr/share/java/curator-recipes.jar ]] || skip "the package libcurator-recipes-java is not installed"
-command -v javac >/dev/null || skip "the package default-jdk-headless is not installed"
-jars=$(printf '/usr/share/java/%s.jar:' curator-{client,framework,recipes} zookeeper guava slf4j-nop)
+# shellcheck source=tests/mount/support/curator.common
+. "$(dirname "$0")/../support/curator.common"
+has_curator || skip
 
 start_served
-java -cp "$jars" "$(dirname "$0")/Recipes.java" "$(served_at)" >"$WORK/recipes" 2>"$WORK/recipes.log" &
+java -cp "$CURATOR_JARS" "$(dirname "$0")/Recipes.java" "$(served_at)" >"$WORK/recipes" 2>"$WORK/recipes.log" &
 recipes=$!
 leaders_die 3
 check "the program ends well, though the leader died three times" wait $recipes
