@@ -135,7 +135,8 @@ static bool adopt_best(struct zab *zab)
     if (better(&own, &best))
         best = own;
     FOR_PEERS (zab, peer) {
-        if (!peer->voted || (peer->vote.vote.zxid == 0 && !zab->bootstrap))
+        if (!peer->voted || (peer->vote.vote.zxid == 0 && !zab->bootstrap) ||
+            slowness_passes_over(zab, peer->vote.vote.leader))
             continue;
         if (better(&peer->vote.vote, &best))
             best = peer->vote.vote;
@@ -235,18 +236,25 @@ static void evaluate(struct zab *zab)
         decide(zab);
 }
 
+/* Returns whether the sender is in a later round than the one that this replica has decided, or has a better vote. */
+static bool has_gone_on(struct zab *zab, const struct zab_message *message)
+{
+    return message->round > zab->round || (message->round == zab->round && better(&message->vote, &zab->vote) &&
+                                           !slowness_passes_over(zab, message->vote.leader));
+}
+
 /* A peer that is LOOKING tells its vote while this replica follows or leads. True: this replica looks now as well. */
 static bool disturbed_by(struct zab *zab, struct peer *peer, const struct zab_message *message)
 {
     if (zab->role == ZAB_FOLLOWING && peer->id == zab->leader) {
-        if (message->round <= zab->round)
+        if (!has_gone_on(zab, message))
             return false;    /* slow to see that it was elected */
-        follower_leave(zab); /* it has given up */
+        follower_leave(zab); /* it has given up, or has found a better candidate */
         return true;
     }
     if (zab->role == ZAB_LEADING) {
-        /* Elected in a round the others have gone on from: they will not come. */
-        bool left = zab->term == 0 && message->round > zab->round;
+        /* The others will not come if they have gone on from this replica's election. */
+        bool left = zab->term == 0 && has_gone_on(zab, message);
         leader_forget(zab, peer);
         if (zab->role == ZAB_LEADING && left)
             leader_step_down(zab);

@@ -304,6 +304,7 @@ void follower_tick(struct zab *zab)
     bool stuck = !zab->acknowledged && zab->run_ms - zab->progress_ms >= patience_phase_ms(zab);
     if (silent) { /* most likely it is dead: do not wait for its vote either */
         patience_suspect(zab, leader);
+        slowness_note_silent(zab, leader);
         zab_refuse(zab, leader, ERR_UNREACHABLE);
     } else if (stuck)
         follower_leave(zab);

@@ -36,6 +36,7 @@ struct peer {
     struct round_trip round_trip;
     uint32_t figures[FIGURES]; /* This and the next are as it last said. */
     bool stands_back;
+    uint64_t passed_over_ms;       /* Until then this replica prefers other candidates. */
     bool is_older;                 /* as in ZAB_LINK_UP */
     bool is_slow_to, is_slow_from; /* Each direction of the link is measured by its sender. */
 
@@ -179,7 +180,9 @@ void slowness_send(const struct zab *zab, const struct peer *peer, struct zab_me
 void slowness_receive(struct zab *zab, struct peer *peer, const struct zab_message *message);
 bool slowness_resigns(struct zab *zab); /* If it returns true, the leader must step down. */
 void slowness_step_down(struct zab *zab);
-bool slowness_abstains(const struct zab *zab); /* The replica leaves the election to the others. */
+void slowness_note_silent(struct zab *zab, struct peer *leader);
+bool slowness_passes_over(struct zab *zab, uint32_t candidate); /* The replica takes over no vote for this one. */
+bool slowness_abstains(const struct zab *zab);                  /* The replica leaves the election to the others. */
 
 /* --- election.c --- */
 

@@ -205,8 +205,10 @@ static void receive_ack_epoch(struct zab *zab, struct peer *peer, const struct z
         return;
     }
     peer->stage = ACCEPTED;
-    if (peer->promised && peer_counts(zab, peer) &&
-        zab_newer(peer->current, peer->last, zab->epochs.current, history_last(&zab->history)))
+    const bool is_ahead = zab_newer(peer->current, peer->last, zab->epochs.current, history_last(&zab->history));
+    /* A slow replica that has resigned is often ahead, but does not stand. A quorum of the others is then enough. */
+    peer->promised &= !(is_ahead && peer->stands_back);
+    if (peer->promised && peer_counts(zab, peer) && is_ahead)
         leader_step_down(zab);
     else
         check_promises(zab);

@@ -9,9 +9,10 @@
 #include "replica/zab/internal.h"
 
 enum {
-    ABSTAIN_MS = 5000,       /* If the others elect nobody within this time, the slow replica is needed after all. */
-    RELINK_MS = 3000,        /* A slow leader's links may be reset with its term, and are back within this time. */
-    RESIGN_EVERY_MS = 60000, /* A slow leader that was needed tries again after this time. */
+    ABSTAIN_MS = 5000,         /* If the others elect nobody within this time, the slow replica is needed after all. */
+    FIRST_CANDIDATE_MS = 1000, /* after the last term */
+    RELINK_MS = 3000,          /* A slow leader's links may be reset with its term, and are back within this time. */
+    RESIGN_EVERY_MS = 60000,   /* A slow leader that was needed tries again after this time. */
     STAND_BACK_MS = 300000,
 };
 
@@ -35,9 +36,11 @@ static uint64_t best_quorum_ms(const struct zab *zab, enum figure figure, uint64
     return reached != 0 ? UINT64_MAX - reached : own_ms;
 }
 
+/* While a leader waits, the others have no work and so no delay. Their last syncs show whether they would do better. */
 static bool is_outdone_with(const struct zab *zab, uint32_t delay_ms)
 {
-    return delay_ms >= SLOWER_MS && delay_ms / SLOWER_TIMES > best_quorum_ms(zab, FIGURE_DELAY, delay_ms);
+    return delay_ms >= SLOWER_MS && delay_ms / SLOWER_TIMES > best_quorum_ms(zab, FIGURE_DELAY, delay_ms) &&
+           zab_syncs_slower(zab, delay_ms);
 }
 
 bool zab_is_outdone(const struct zab *zab)
@@ -59,14 +62,16 @@ static bool is_too_slow(const struct zab *zab)
 }
 
 /* A leader cannot resign while its loop waits, so it falls silent. Before its term has begun, the others have had no
- * sync with which its wait could be compared. */
+ * sync with which its wait could be compared. So only the first candidate gives way, in case all disks are slow. */
 bool zab_is_worth_waiting_for(const struct zab *zab, uint32_t delay_ms, uint64_t waited_ms)
 {
     if (waited_ms >= LIMIT_DISK_WAIT_MS || ZAB_BUG(NO_TIME_FOR_DISKS))
         return false;
     if (zab->role != ZAB_LEADING)
         return true;
-    return zab->phase == ZAB_BROADCAST ? !zab_syncs_slower(zab, waited_ms) : !is_outdone_with(zab, delay_ms);
+    if (zab->phase == ZAB_BROADCAST)
+        return !zab_syncs_slower(zab, waited_ms);
+    return zab->run_ms - zab->served_ms >= FIRST_CANDIDATE_MS || !is_outdone_with(zab, delay_ms);
 }
 
 void zab_note_disk_wait(struct zab *zab)
@@ -180,6 +185,29 @@ void slowness_step_down(struct zab *zab)
     zab->relinked_ms = zab->run_ms + RELINK_MS;
     if (!is_slow)
         zab->stands_back_ms = zab->run_ms + STAND_BACK_MS;
+}
+
+/* A candidate that hears little can still be heard, and would be elected again and again. */
+void slowness_note_silent(struct zab *zab, struct peer *leader)
+{
+    if (zab->phase == ZAB_DISCOVERY)
+        leader->passed_over_ms = zab->run_ms + RELINK_MS;
+}
+
+static bool is_hard_to_reach(const struct zab *zab, const struct peer *peer)
+{
+    return peer->is_slow_to || zab->run_ms < peer->passed_over_ms;
+}
+
+bool slowness_passes_over(struct zab *zab, uint32_t candidate)
+{
+    const struct peer *named = peer_of(zab, candidate);
+    struct tally tally = {.self = self_counts(zab)};
+    if (named == NULL || !is_hard_to_reach(zab, named) || zab->run_ms - zab->served_ms >= ABSTAIN_MS)
+        return false;
+    FOR_CONST_PEERS (zab, peer)
+        tally.peers[peer - zab->peers] = peer_counts(zab, peer) && !is_hard_to_reach(zab, peer);
+    return quorum_reached(zab, &tally) > 0;
 }
 
 bool slowness_abstains(const struct zab *zab)

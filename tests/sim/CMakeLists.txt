@@ -36,23 +36,34 @@ foreach(name test_history test_sim test_members test_tokens)
   set_tests_properties(sim.${name} PROPERTIES LABELS "sim;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-add_test(NAME sim.seeds COMMAND sim --seeds 1:40)
+function(sim_test name)
+  add_test(NAME sim.${name} COMMAND sim ${ARGN})
+  set_tests_properties(sim.${name} PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
+endfunction()
+sim_test(seeds --seeds 1:40)
 # With this seed, a restarted follower reports its digest before its last entry is committed.
-add_test(NAME sim.uncommitted_digest COMMAND sim --seed 1798618860752)
+sim_test(uncommitted_digest --seed 1798618860752)
 # With this seed, a new worker fetches an open file of a large directory.
-add_test(NAME sim.open_file_cost COMMAND sim --seed 1798619823356)
+sim_test(open_file_cost --seed 1798619823356)
 # With this seed, a host behind a thin link tries several servers, and must renew its session between the trials.
-add_test(NAME sim.thin_trials COMMAND sim --scene 4 --seed 1012)
+sim_test(thin_trials --scene 4 --seed 1012)
 # With these seeds, a mount reads from a slow replica without a leader, while the other replicas have elected one.
-add_test(NAME sim.reads_behind_thin_input COMMAND sim --scene 1 --seed 1798631601211)
-add_test(NAME sim.reads_behind_thin_output COMMAND sim --scene 1 --seed 1798631601363)
+sim_test(reads_behind_thin_input --scene 1 --seed 1798631601211)
+sim_test(reads_behind_thin_output --scene 1 --seed 1798631601363)
 # With these seeds, a mount falls behind at a replica with thin links: by large changes, and by many small ones.
-add_test(NAME sim.large_changes_late COMMAND sim --scene 1 --seed 1798632118309)
-add_test(NAME sim.small_changes_late COMMAND sim --scene 1 --seed 1798632119719)
-add_test(NAME sim.slow COMMAND sim --slow --count 32)
-set_tests_properties(sim.seeds sim.slow sim.thin_trials sim.reads_behind_thin_input sim.reads_behind_thin_output
-    sim.large_changes_late sim.small_changes_late sim.uncommitted_digest sim.open_file_cost
-    PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
+sim_test(large_changes_late --scene 1 --seed 1798632118309)
+sim_test(small_changes_late --scene 1 --seed 1798632119719)
+# With these seeds, a better candidate appears just after some replicas have decided the election.
+sim_test(follower_decides_early --scene 6 --seed 1798679670817)
+sim_test(leader_decides_early --scene 6 --seed 1798680404836)
+# With these seeds, the best candidate hears almost nothing. In the first, a slow leader has resigned with the longest log.
+sim_test(resigned_is_ahead --scene 1 --seed 1798679671620)
+sim_test(deaf_candidate --scene 1 --seed 1798679671446)
+sim_test(deaf_candidate_of_seven --scene 1 --seed 475)
+# With these seeds, all disks are slow: in an election, and while the leader alone waits for its disk.
+sim_test(slow_candidates --scene 2 --seed 1798679670242)
+sim_test(idle_followers --scene 2 --seed 182)
+sim_test(slow --slow --count 32)
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 add_dependencies(fast sim)

@@ -15,7 +15,8 @@ enum {
     BOUND_MS = DEFAULT_OP_TIMEOUT_MS,
     SETTLE_MS = 15000,
     ELECTION_MS = 250, /* what a failover may take beyond the silence */
-    ELECTION_SYNCS = 5,
+    ELECTION_SYNCS = 15,
+    SNAPSHOT_SYNCS = 5,
     STALE_STEPS = 10,
     LEAST_RATE = 2000,   /* These bytes a second carry the heartbeats and the small writes. */
     ENOUGH_RATE = 50000, /* These bytes a second are well above what the programs write. */
@@ -196,8 +197,9 @@ static void play_slow_disks(struct scene *scene)
     play(scene, pick(cluster, 2) * 2 * sync_ms);
     if (chance(cluster, 700))
         server_crash(leader, PROCESS_KILLED);
-    /* No leader confirms a session during an election, which takes several syncs. */
-    scene->keeps_sessions = server_life(leader) != 0 || ELECTION_SYNCS * sync_ms < DEFAULT_SESSION_TIMEOUT_MS;
+    /* No session is confirmed during an election, or while the loop writes a snapshot, as it does in the simulator. */
+    scene->keeps_sessions =
+        (server_life(leader) == 0 ? ELECTION_SYNCS : SNAPSHOT_SYNCS) * sync_ms < DEFAULT_SESSION_TIMEOUT_MS;
     if (server_life(leader) == 0 && chance(cluster, 700))
         server_start(leader);
     play(scene, 3000 + 20 * sync_ms);
