@@ -157,8 +157,7 @@
 
 /* The replica. */
 #define LIMIT_HELD_BYTES       (32u * MIB)  /* requests that wait for their turn, beyond one for each connection */
-#define INTAKE_WINDOW_BYTES    (512u * KIB) /* a large request waits while so much is in flight, or more on a long link \
-                                             */
+#define INTAKE_WINDOW_BYTES    (512u * KIB) /* the least window for large requests in flight */
 #define INTAKE_SMALL_BYTES     (4u * KIB)   /* a request up to this size waits only at LIMIT_IN_FLIGHT_BYTES */
 #define LIMIT_RECENT_BYTES     (64u * MIB)  /* entries kept in memory for mounts that lag */
 #define LIMIT_MISSED_CHANGES   65536u       /* the newest changes, kept for mounts that reconnect */

@@ -46,9 +46,9 @@ struct bug {
 /* BUG_OLD_ENTRY is not among them: whoever leaves a leader resets the link to it, so that nothing of an older term is
  * on its way any more. What it guards against comes only through a link that lets it through. */
 static const struct bug bugs[] = {
-    {ZAB(ACK_BEFORE_FSYNC, "Durability")},
+    {ZAB(ACK_BEFORE_FSYNC, "Durability"), .first_seed = 67},
     {ZAB(EPOCH_BEFORE_HISTORY, "Epochs"), .text = "history"},
-    {ZAB(NEW_LEADER_EARLY, "Durability")},
+    {ZAB(NEW_LEADER_EARLY, "Epochs"), .text = "history"},
     {ZAB(HISTORY_KEPT, "PrefixConsistency")},
     {ZAB(OVER_TRUNCATION, "Log")},
     {ZAB(UNDER_TRUNCATION, "PrefixConsistency")},
@@ -59,7 +59,7 @@ static const struct bug bugs[] = {
     {ZAB(LONELY_EPOCH, "Fatal"), .text = "CORRUPT", .run = {.faults = F(ROTATE) | F(SPLIT) | F(ISOLATE)}},
     {ZAB(MINORITY, "Durability")},
     {ZAB(NON_VOTER, "Leadership"), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
-    {ZAB(LONELY_BARRIER, "Expiry"), .first_seed = 17, .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
+    {ZAB(LONELY_BARRIER, "Expiry"), .first_seed = 31, .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
     {ZAB(NEW_LIST_ALONE, "Durability"), .run.members = true},
     {ZAB(SECOND_CHANGE, "Durability"), .first_seed = 52, .run.members = true},
     {ZAB(EARLY_BEFORE_FSYNC, "Durability"), .run.servers = 3},

@@ -73,8 +73,10 @@ static void assert_has_all_names(const struct state *view, const struct node *re
 static void assert_same_node(struct run *run, const struct state *view, const struct node *seen)
 {
     const struct node *real = tree_entry(run->state, seen->id);
-    if (real == NULL)
+    if (real == NULL) {
         fail_msg("the view keeps a znode that is gone");
+        return;
+    }
     assert_int_equal(real->parent == NULL ? 0 : real->parent->id, seen->parent == NULL ? 0 : seen->parent->id);
     assert_true(bytes_equal(node_name(real), node_name(seen)));
     run->nodes++;

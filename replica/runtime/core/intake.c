@@ -195,7 +195,9 @@ void intake_applied(struct replica *replica, struct intake_lane *lane, uint64_t 
 {
     struct intake *intake = &replica->intake;
     catch_up_lane(intake, lane);
-    while (lane->held && lane->held->forward.number <= number) /* The client had sent it to another replica before. */
+    /* The client may have sent a held request to another replica before.
+     * NOLINTNEXTLINE(clang-analyzer-unix.Malloc): take_held has removed the freed request from the list. */
+    while (lane->held && lane->held->forward.number <= number)
         free(take_held(intake, lane));
     const size_t bytes = lane->flight_bytes / (size_t)(lane->sent > number ? lane->sent - number + 1 : 1);
     lane->flight_bytes -= bytes;

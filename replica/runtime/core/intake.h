@@ -5,7 +5,7 @@
  *
  *  1. A lane passes on its session's numbers in order. It begins anew when the first unapplied number comes.
  *  2. Waiting lanes share the bytes equally (weighted fair queueing). So equal requests go in the order of their
- * arrival, and a small request passes large ones.
+ *     arrival, and a small request passes large ones.
  *  3. At most LIMIT_IN_FLIGHT_BYTES and one request are in flight, which is well within a link's queue. Large requests
  *     have a smaller window, so that the queue before a small request stays short.
  *  4. A lane may always hold one request. Further requests share LIMIT_HELD_BYTES. A request without room is dropped,

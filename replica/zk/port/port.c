@@ -221,6 +221,13 @@ void zk_client_set_active(struct zk_client *client, bool active)
     client->active = active;
 }
 
+void zk_client_confirm(struct zk_client *client, uint64_t reported_ms)
+{
+    zk_lease_confirm(&client->lease, reported_ms);
+    if (client->queue.output.len > 0 || client->queue.ended)
+        zk_client_attend(client);
+}
+
 static void give_up(struct zk_client *client)
 {
     if (client->state == GREETING && !client->hung_up)
@@ -240,8 +247,11 @@ static void on_tick(uv_timer_t *timer)
     DL_FOREACH_SAFE2(port->active, client, next, active_next)
     {
         const bool limited = client->state == GREETING || client->state == ENDING || client->hung_up;
-        const bool is_watched = client->state == CONNECTED && zk_client_keep_lease(client, lease_ms);
-        if (!limited && !is_watched)
+        const enum lease_check lease =
+            client->state == CONNECTED ? zk_client_check_lease(client, lease_ms) : LEASE_RESTS;
+        if (lease == LEASE_ENDED)
+            zk_client_close(client);
+        else if (!limited && lease == LEASE_RESTS)
             zk_client_rest(client);
         if (limited && port->common.now_ms >= client->give_up_ms)
             give_up(client);

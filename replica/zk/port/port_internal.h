@@ -176,11 +176,12 @@ void zk_port_free_if_closed(struct zk_port *port);
 bool zk_client_may_send(struct zk_client *client);
 /* Reports the sessions of the active clients that need a report. */
 void zk_port_report_sessions(struct zk_port *port);
-/*
- * Closes a connected client whose lease has run out. Call it at every tick. Returns false if the lease needs no further
- * tick until the client speaks.
- */
-bool zk_client_keep_lease(struct zk_client *client, uint64_t now_ms);
+enum lease_check {
+    LEASE_RESTS, /* Nothing is due until the client speaks again. */
+    LEASE_RUNS,  /* The next tick must check the lease again. */
+    LEASE_ENDED, /* The connection has been reset, and the caller closes the client. */
+};
+enum lease_check zk_client_check_lease(struct zk_client *client, uint64_t now_ms);
 
 /* --- port_memory.c --- */
 

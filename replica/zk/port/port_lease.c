@@ -13,13 +13,6 @@ bool zk_client_may_send(struct zk_client *client)
     return false;
 }
 
-void zk_client_confirm(struct zk_client *client, uint64_t reported_ms)
-{
-    zk_lease_confirm(&client->lease, reported_ms);
-    if (client->queue.output.len > 0 || client->queue.ended)
-        zk_client_attend(client);
-}
-
 void zk_port_report_sessions(struct zk_port *port)
 {
     const struct zk_host *host = port->common.host;
@@ -52,17 +45,16 @@ static bool must_end(const struct zk_client *client, uint64_t now_ms)
     return zk_lease_ends_connection(&client->lease, now_ms);
 }
 
-bool zk_client_keep_lease(struct zk_client *client, uint64_t now_ms)
+enum lease_check zk_client_check_lease(struct zk_client *client, uint64_t now_ms)
 {
     /* It is the replica that makes such a client wait, so the wait must not cost the client its session. */
     if (is_unread(client) && !client->writing)
         zk_lease_hear(&client->lease, now_ms);
     if (!must_end(client, now_ms))
-        return is_unread(client) || zk_lease_is_unconfirmed(&client->lease);
+        return is_unread(client) || zk_lease_is_unconfirmed(&client->lease) ? LEASE_RUNS : LEASE_RESTS;
     refusal_log(&client->queue, "closing the connection, because no leader has confirmed the session in time");
     port_socket_reset(&client->socket); /* An orderly end would come behind data that keeps the client trusting. */
-    zk_client_close(client);
-    return true;
+    return LEASE_ENDED;
 }
 
 void zk_port_stand_in(struct zk_port *port)
