@@ -43,6 +43,15 @@ groups:
           summary: "Member {{ $labels.id }} of {{ $labels.job }} is {{ $value | humanize }} log entries behind."
           description: The mounts that use this member show old data. Check the member's disk and network.
 
+      - alert: PactfsReplicaStalled
+        expr: pactfs_stalled == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "No write ends at {{ $labels.instance }}, or a majority is far ahead."
+          description: >-
+            If all replicas are stalled, check their storage. See SLOW MEMBERS in pactfs-operations(7).
+
       - alert: PactfsMemberSlow
         expr: max by (job, id, part) (pactfs_member_slow) == 1
         for: 3m

@@ -101,6 +101,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="PactfsMemberLagging",id="3"}', value: 1}
 
+  - name: One replica is stalled for a moment, and another stays stalled
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_stalled{job="pactfs",instance="a"}', values: 1 0x8}
+      - {series: 'pactfs_stalled{job="pactfs",instance="b"}', values: 1x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="PactfsReplicaStalled",instance="b"}', value: 1}
+
   - name: A link is slow for one large file, and a disk stays slow
     interval: 1m
     input_series:
