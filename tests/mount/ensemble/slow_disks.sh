@@ -5,7 +5,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/disks.common
 . "$(dirname "$0")/../support/disks.common"
-installed curl && installed jq || skip
+installed curl || skip
+installed jq || skip
 
 declare -a HTTP
 writes() { dd of="$WORK/m/file" conv=fsync status=none <<<text; }
