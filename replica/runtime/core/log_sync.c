@@ -14,16 +14,20 @@ enum {
 
 /* --- measuring --- */
 
-static void note_log_sync(struct replica *replica, uint64_t took_ns)
+void log_sync_note(struct log_sync *sync, uint64_t took_ms)
 {
-    struct log_sync *sync = &replica->log_sync;
     sync->before_ms = sync->took_ms;
-    sync->took_ms = took_ns / NS_PER_MS;
+    sync->took_ms = took_ms;
     sync->ended_ms = clock_ms();
     if (sync->took_ms >= LOOP_MS)
         sync->by_worker_ms = number_max(sync->by_worker_ms, sync->ended_ms + WORKER_TIMES * sync->took_ms);
+}
+
+static void note_log_sync(struct replica *replica, uint64_t took_ns)
+{
+    log_sync_note(&replica->log_sync, took_ns / NS_PER_MS);
     histogram_add(&replica->syncs, took_ns);
-    slow_note(&replica->slow_syncs, took_ns, sync->ended_ms);
+    slow_note(&replica->slow_syncs, took_ns, replica->log_sync.ended_ms);
 }
 
 uint64_t log_sync_age_ms(const struct log_sync *sync)

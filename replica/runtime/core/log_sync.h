@@ -39,6 +39,8 @@ int log_sync_turn(struct replica *replica);
 /* Waits for the worker's sync, if there is one. */
 int log_sync_wait(struct replica *replica);
 
+/* Takes the time of a sync of another file than the log. */
+void log_sync_note(struct log_sync *sync, uint64_t took_ms);
 /* Returns for how long the worker's sync has lasted, or 0 if there is none. */
 uint64_t log_sync_age_ms(const struct log_sync *sync);
 /* These two forget a sync after SLOW_SHOWN_MS. The first returns the time of the last sync, or of the present one if

@@ -207,7 +207,10 @@ static void append_received(struct replica *replica, uint32_t skip)
 
 static void set_epochs(struct replica *replica, const struct zab_epochs *epochs)
 {
+    const uint64_t from_ms = clock_ms();
     int code = store_set_epochs(replica->store, (struct epochs){epochs->accepted, epochs->current, epochs->voter});
+    /* That was two syncs. A member of release 1.2.0 waits for this replica only as long as the reported time says. */
+    log_sync_note(&replica->log_sync, (clock_ms() - from_ms) / 2);
     if (code != ERR_OK)
         replica_fail(replica, code, "saving the epoch");
 }

@@ -7,12 +7,15 @@
 . "$support/disks.common"
 # shellcheck source=tests/mount/support/curator.common
 . "$support/curator.common"
+# shellcheck source=tests/mount/support/released.common
+. "$support/released.common"
 here=$(dirname "$0")
 python3 -c 'import kazoo' 2>/dev/null || skip "the package python3-kazoo is not installed"
 
 with_kazoo() { exec python3 "$here/lock_holder.py" "$@"; }
 with_curator() { exec java -cp "$CURATOR_JARS" "$here/LockHolder.java" "$@"; }
 time_of() { value_of "$WORK/$1" "$2" && echo "$VALUE"; } # CLIENT WORD
+keeps_trusting() { ! PATIENCE=$1 eventually time_of first doubts; } # SECONDS
 two_ask() { (($(ctl ls /lock | wc -l) == 2)); }
 
 # contend LIBRARY TIMEOUT_MS I: the first client takes the lock at replica I, and the second waits at another replica
@@ -74,7 +77,21 @@ follower=$((leader % 3 + 1))
 contend kazoo 6000 $follower
 slow_down $HANG $follower
 stop_replica "$leader"
-start_replica "$leader"
+start_host "$leader"
 judge "a follower's disk hangs in an election"
 speed_up $follower
+
+if find_released "$(<"$here/../../released/last")"; then
+    PACT_BIN=$RELEASED start_hosts
+    follower=$(($(leader) % 3 + 1))
+    stop_replica $follower
+    start_host $follower
+    eventually follows $follower || fail "the new replica does not follow"
+    contend kazoo 4000 $follower
+    check "a leader of the last release confirms the lease for longer than the timeout" keeps_trusting 5
+    cut_off $follower
+    judge "a new follower of that leader is cut off"
+else
+    leave_out "$RELEASED"
+fi
 finish
