@@ -248,12 +248,12 @@ stop_pactd() {
 
 # --- an ensemble ---
 
-# So many ports in a row that nobody listens on, below those that connections are given. A test gets none twice: its servers
-# may be down just now. The seed must not choose the ports, because the tests beside this one have the same seed.
+# So many ports in a row that nobody listens on, below those that connections are given. No port of a running test is given
+# again, because its server may be down just now. The seed must not choose the ports, because all tests have the same seed.
 free_ports() { # COUNT
     local base used
     touch "$WORK/.ports"
-    used=$(ss -Htan | awk '{ print $4 }' | sed 's/.*://' | sort -u - "$WORK/.ports")
+    used=$(ss -Htan | awk '{ print $4 }' | sed 's/.*://' | cat - /tmp/pact-mount-*/.ports 2>/dev/null)
     until base=$((10000 + SRANDOM % 20000)) && ! grep -qxFf <(seq "$base" $((base + $1 - 1))) <<<"$used"; do :; done
     seq "$base" $((base + $1 - 1)) >>"$WORK/.ports"
     echo "$base"
