@@ -10,8 +10,9 @@
 
 enum {
     ABSTAIN_MS = 5000,         /* If the others elect nobody within this time, the slow replica is needed after all. */
-    FIRST_CANDIDATE_MS = 1000, /* after the last term */
+    FIRST_CANDIDATE_MS = 1000, /* A replica that is elected so soon after a term is the first candidate. */
     RELINK_MS = 3000,          /* A slow leader's links may be reset with its term, and are back within this time. */
+    PASS_OVER_MS = 3000,       /* A candidate that has fallen silent gets no vote for this time. */
     RESIGN_EVERY_MS = 60000,   /* A slow leader that was needed tries again after this time. */
     STAND_BACK_MS = 300000,
 };
@@ -191,7 +192,7 @@ void slowness_step_down(struct zab *zab)
 void slowness_note_silent(struct zab *zab, struct peer *leader)
 {
     if (zab->phase == ZAB_DISCOVERY)
-        leader->passed_over_ms = zab->run_ms + RELINK_MS;
+        leader->passed_over_ms = zab->run_ms + PASS_OVER_MS;
 }
 
 static bool is_hard_to_reach(const struct zab *zab, const struct peer *peer)

@@ -212,7 +212,7 @@ struct zab_progress {
 /* The caller also puts its newest delay_ms and sync_ms into each message that it sends, except a PING. */
 void zab_set_progress(struct zab *zab, const struct zab_progress *progress);
 void zab_set_slow_link(struct zab *zab, uint32_t id, bool is_slow);
-/* Returns whether a quorum has much less delay than this replica. */
+/* Returns whether this replica's delay is much longer than both the delay and the last sync of a quorum. */
 bool zab_is_outdone(const struct zab *zab);
 /* Returns whether a quorum needs much less time for a sync than this. */
 bool zab_syncs_slower(const struct zab *zab, uint64_t sync_ms);

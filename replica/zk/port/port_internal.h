@@ -181,6 +181,7 @@ enum lease_check {
     LEASE_RUNS,  /* The next tick must check the lease again. */
     LEASE_ENDED, /* The connection has been reset, and the caller closes the client. */
 };
+/* Call it at every tick for a connected client. `now_ms` is that of clock_boot_ms. */
 enum lease_check zk_client_check_lease(struct zk_client *client, uint64_t now_ms);
 
 /* --- port_memory.c --- */

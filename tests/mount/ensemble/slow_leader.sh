@@ -47,10 +47,12 @@ WITHIN=(nsenter --net="/run/netns/$(host_name 4)")
 start_mount "$WORK/m"
 WITHIN=()
 is_outdone() { writes_at "$slow" && status_of "$slow" | grep -E "\"id\":$slow,[^}]*\"delay_ms\":[0-9]{3}"; }
+connection() { in_host 4 ss -Htn state established | awk '{ print $3, $4 }'; }
+first=$(connection)
+[[ $first ]] || fail "the mount has no connection"
 slow_down 400ms "$slow"
 eventually is_outdone || fail "the replica does not become slow"
-lines=$(wc -l <"$WORK/m.log")
 check "each of 15 writes succeeds" xargs -n 1 mkdir < <(printf '%s\n' "$WORK"/m/d{1..15})
-check "the mount has not left" not grep -E 'suspended|connected' <(tail -n "+$((lines + 1))" "$WORK/m.log")
+check "the mount still has its first connection" test "$(connection)" == "$first"
 speed_up "$slow"
 finish

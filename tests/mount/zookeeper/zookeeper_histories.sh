@@ -32,17 +32,20 @@ ln -sf "$PACT_TESTS/pactd_planted" "$WORK/planted/pactd"
 PACT_BIN=$WORK/planted
 bugs=('' 'an old connection writes after the session has moved' "a read does not see the client's own write"
     'a change is seen before its event')
+# Only these complaints count as finding the bug.
+signs=('' 'answered, and not there|twice: |an older request was done|are not linearizable'
+    'an answer before that to an earlier request|an older value' 'a change is shown before the event')
 # Some bugs show only when a client moves at the right moment, and on a busy machine clients move seldom.
-some_are_bad() {
+some_are_bad() { # SIGNS
     local i
-    for i in {1..40}; do historians 5 || return 0; done
+    for i in {1..40}; do grep -E "$1" < <(historians 5 2>&1) && return; done
     return 1
 }
 for bug in 1 2 3; do
     export PACT_BUG=$bug
     rm -rf "$WORK"/data-*
     start_served
-    check "found: ${bugs[bug]}" some_are_bad
+    check "found: ${bugs[bug]}" some_are_bad "${signs[bug]}"
     sed 's/^/# /' "$WORK/said"
     stop_ensemble
 done
