@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "fs/client/client_internal.h"
+#include "fs/client/ranked_lock.h"
 #include "proto/os/clock.h"
 #include "replica/state/load/loader.h"
 
@@ -146,6 +147,7 @@ static void converse_until_over(struct fetch *fetch)
         }
         due_ms = due_ms < late_ms ? due_ms : late_ms;
         struct pollfd fd = {.fd = dial_fd(fetch->dial), .events = POLLIN};
+        rank_assert_none();
         poll(&fd, 1, due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
     }
 }

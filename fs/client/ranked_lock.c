@@ -1,11 +1,13 @@
 #include "fs/client/ranked_lock.h"
 
 #include <assert.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
 _Static_assert(RANKS <= 64, "each rank is a bit of held_ranks");
 static _Thread_local uint64_t held_ranks;
+static _Thread_local bool serves_kernel;
 
 static const char *const names[RANKS] = {"a wait for a replica",
 #define X(name, protects) "RANK_" #name,
@@ -36,7 +38,19 @@ void rank_release(enum lock_rank rank)
 
 void rank_assert_none(void)
 {
+    assert(!serves_kernel); /* 4 */
     assert_before(RANK_NONE);
+}
+
+void thread_serves_kernel(void)
+{
+    serves_kernel = true;
+}
+
+/* The conditions of these locks wait for a RELEASE to arrive, or for a system call of the mount's own threads. */
+static bool awaits_only_kernel(enum lock_rank rank)
+{
+    return rank == RANK_FILES || rank == RANK_GHOSTS || rank == RANK_EXECS || rank == RANK_EXPIRY;
 }
 
 /* --- mutexes --- */
@@ -54,24 +68,21 @@ void mutex_destroy(struct mutex *mutex)
 
 void mutex_lock(struct mutex *mutex)
 {
-    if (PACT_CHECKS)
-        rank_acquire(mutex->rank);
+    rank_acquire(mutex->rank);
     pthread_mutex_lock(&mutex->raw);
 }
 
 void mutex_unlock(struct mutex *mutex)
 {
-    if (PACT_CHECKS)
-        rank_release(mutex->rank);
+    rank_release(mutex->rank);
     pthread_mutex_unlock(&mutex->raw);
 }
 
 int mutex_wait(struct mutex *mutex, pthread_cond_t *condition, const struct timespec *until)
 {
-    if (PACT_CHECKS) {
-        rank_release(mutex->rank);
-        rank_acquire(mutex->rank);
-    }
+    assert(!serves_kernel || (until != NULL && awaits_only_kernel(mutex->rank))); /* 4 */
+    rank_release(mutex->rank);
+    rank_acquire(mutex->rank);
     return until != NULL ? pthread_cond_clockwait(condition, &mutex->raw, CLOCK_MONOTONIC, until)
                          : pthread_cond_wait(condition, &mutex->raw);
 }
@@ -95,21 +106,18 @@ void rwlock_destroy(struct rwlock *lock)
 
 void rwlock_read(struct rwlock *lock)
 {
-    if (PACT_CHECKS)
-        rank_acquire(lock->rank);
+    rank_acquire(lock->rank);
     pthread_rwlock_rdlock(&lock->raw);
 }
 
 void rwlock_write(struct rwlock *lock)
 {
-    if (PACT_CHECKS)
-        rank_acquire(lock->rank);
+    rank_acquire(lock->rank);
     pthread_rwlock_wrlock(&lock->raw);
 }
 
 void rwlock_unlock(struct rwlock *lock)
 {
-    if (PACT_CHECKS)
-        rank_release(lock->rank);
+    rank_release(lock->rank);
     pthread_rwlock_unlock(&lock->raw);
 }

@@ -4,9 +4,10 @@
  * 2. A thread that waits for a replica holds none of these locks, because the client thread needs them to deliver the
  *    answer.
  * 3. A thread sleeps on a condition only with the last of its locks in the table, because it takes that lock again.
+ * 4. A thread of libfuse never waits for a replica, because a few such waits would stop the whole mount. That thread
+ *    sleeps only for the kernel, and only until a deadline.
  *
- * A build with PACT_CHECKS asserts these rules. Each rank belongs to one kind of lock, so a search for RANK_NAME finds
- * the lock. */
+ * Every build asserts these rules. Each rank belongs to one kind of lock, so a search for RANK_NAME finds the lock. */
 #ifndef PACT_CLIENT_RANKED_LOCK_H
 #define PACT_CLIENT_RANKED_LOCK_H
 
@@ -48,7 +49,8 @@
     X(PAGES, "the queue of pages that the kernel must drop")                                                           \
     X(EXPIRY, "the queue of names that the kernel must drop")                                                          \
     X(WRITEBACK, "the time of the next commit")                                                                        \
-    X(ORIGINS, "the opens whose path is not confirmed")
+    X(ORIGINS, "the opens whose path is not confirmed")                                                                \
+    X(GETOPT, "the state of getopt(3) while a transaction is parsed")
 
 enum lock_rank {
     RANK_NONE, /* The lock is not initialised. */
@@ -63,6 +65,8 @@ void rank_acquire(enum lock_rank rank);
 void rank_release(enum lock_rank rank);
 /* Call this before each wait for a replica. */
 void rank_assert_none(void);
+/* Puts the calling thread under rule 4. */
+void thread_serves_kernel(void);
 
 struct mutex {
     pthread_mutex_t raw;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/client/ranked_lock.h"
 #include "proto/base/errors.h"
 #include "proto/net/address.h"
 #include "proto/os/clock.h"
@@ -214,6 +215,7 @@ bool servers_any_listens(const struct servers *servers, uint32_t timeout_ms)
         count += begin_connections(&servers->list[i], fds + count);
     const uint64_t until_ms = clock_ms() + timeout_ms;
     for (uint64_t now_ms = until_ms - timeout_ms; count > 0 && !listens && now_ms < until_ms; now_ms = clock_ms()) {
+        rank_assert_none();
         poll(fds, count, (int)(until_ms - now_ms));
         for (size_t i = count; i-- > 0;) {
             if (fds[i].revents == 0)

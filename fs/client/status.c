@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include "fs/client/client_internal.h"
+#include "fs/client/ranked_lock.h"
 #include "proto/base/memory.h"
 #include "proto/net/address.h"
 #include "proto/os/clock.h"
@@ -61,6 +62,7 @@ static void converse(struct dial *dial, struct exchange *exchange, uint64_t unti
         asked = exchange->up;
         due_ms = due_ms < until_ms ? due_ms : until_ms;
         struct pollfd fd = {.fd = dial_fd(dial), .events = POLLIN};
+        rank_assert_none();
         poll(&fd, 1, due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
     }
 }

@@ -290,11 +290,18 @@
 #define LIMIT_COMMIT_MIN_MS   100u
 #define LIMIT_COMMIT_MAX_MS   3600000u
 #define REWRITE_WAIT_MS       1000u /* other processes wait this long for a rewrite, from its truncation or first write */
-#define QUEUE_WAIT_MS         3000u /* and this long for all rewrites and commits together */
-#define REWRITE_GRACE_MS      100u  /* an announcement waits this long for another process's rewrite by ftruncate(2) */
-#define END_OF_FILE_MS        1000u /* a reader that has been at the end of an old version for this long moves on */
-#define CLOSE_HELD_MS         250u  /* a close that follows another of its file waits this long for the next write */
-#define UNBORN_WAIT_MS        100u  /* calls that depend on a closed file wait this long for its RELEASE */
+#define QUEUE_WAIT_MS         3000u  /* and this long for all rewrites and commits together */
+#define REWRITE_GRACE_MS      100u   /* an announcement waits this long for a rewrite, and O_TRUNC for a silent log */
+#define REWRITE_PAUSE_MS      20u    /* a descriptor that stays open has finished its rewrite after this pause */
+#define END_OF_FILE_MS        1000u  /* a reader that has been at the end of an old version for this long moves on */
+#define CLOSE_HELD_MS         250u   /* a close that follows another of its file waits this long for the next write */
+#define UNBORN_WAIT_MS        100u   /* calls that depend on a closed file wait this long for its RELEASE */
+#define SWEEP_PAUSE_MS        500u   /* between two searches of a view that exceeds memory= */
+#define SWEEP_NAMES_PER_MS    20u    /* that pause is a millisecond longer for so many names */
+#define SIGNAL_POLL_MS        50u    /* a waiting caller that has survived a signal is looked at again this often */
+#define LIMIT_LOSSES          65536u /* closed files whose next fsync has to report a lost write */
+#define LIMIT_LOSS_LINES      32u    /* lost writes that the log names within LOSS_LINES_MS */
+#define LOSS_LINES_MS         10000u
 /* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
 #define BUSY_POLL_POLL_US     50u /* how long that thread polls after each reply */
 #define BUSY_POLL_WATCH_MS    4u  /* the other threads look this often whether it makes progress */

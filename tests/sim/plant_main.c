@@ -123,6 +123,8 @@ static const struct bug bugs[] = {
     {SIM(CONTENT_NOT_WITHHELD, "Secret")},
     {SIM(ALWAYS_WHOLE, "Cost")},
     {FILES(WRITER_MISSES_BUFFER, "OneFile")},
+    {FILES(TIMER_TEARS, "Status")},
+    {FILES(ANNOUNCEMENT_TEARS, "Status")},
     {FILES(NOBODY_WAITS, "Rewrite")},
     {FILES(TRUNCATION_COMES_LAST, "Later")},
     {FILES(ONLY_OWN_BUFFERS, "Announced")},

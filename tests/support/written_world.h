@@ -40,6 +40,8 @@ struct world {
     struct written_commit flights[FLIGHTS]; /* The commits without an answer, the oldest first. */
     size_t flight_count;
     uint64_t sessions, random;
+    struct written_loss loss; /* The last one. */
+    unsigned loss_count;
     bool is_child_reaped;
 };
 

@@ -123,15 +123,23 @@ static void a_broken_session_is_found(void **unused)
     PLANT("learner->syncs", learner.state = CLIENT_CLOSED, learner.phase = CLOSED);
 }
 
+static void every_build_checks_ranks_and_waits(void **unused)
+{
+    (void)unused;
+    PLANT("RANK_LOCK_TABLE is not allowed under RANK_CLIENT", mutex_lock(&client_mutex), mutex_lock(&locks.mutex));
+    PLANT("RANK_LOCK_ORDER is not allowed", mutex_lock(&locks.order), mutex_lock(&locks.mutex),
+          mutex_wait(&locks.order, &locks.moved, NULL));
+    PLANT("RANK_TREE is not allowed under RANK_TREE", rwlock_read(&tree), rwlock_read(&tree));
+    PLANT("serves_kernel", thread_serves_kernel(), rank_assert_none());
+    PLANT("serves_kernel", thread_serves_kernel(), mutex_lock(&client_mutex),
+          mutex_wait(&client_mutex, &locks.moved, &(struct timespec){0}));
+}
+
 static void a_test_build_checks_at_each_lock(void **unused)
 {
     (void)unused;
     if (!PACT_CHECKS)
         skip();
-    PLANT("RANK_LOCK_TABLE is not allowed under RANK_CLIENT", mutex_lock(&client_mutex), mutex_lock(&locks.mutex));
-    PLANT("RANK_LOCK_ORDER is not allowed", mutex_lock(&locks.order), mutex_lock(&locks.mutex),
-          mutex_wait(&locks.order, &locks.moved, NULL));
-    PLANT("RANK_TREE is not allowed under RANK_TREE", rwlock_read(&tree), rwlock_read(&tree));
     PLANT("counted == listed", mutex_lock(&locks.mutex), held.waits++, locks_leave(&locks), held.waits--);
     PLANT("fenced->key", mutex_lock(&fence.lock), fenced.key = 0, fence_unlock(&fence), fenced.key = 1);
 }
@@ -139,8 +147,11 @@ static void a_test_build_checks_at_each_lock(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_wrong_order_is_found),           cmocka_unit_test(a_broken_lock_table_is_found),
-        cmocka_unit_test(a_broken_fence_is_found),          cmocka_unit_test(a_broken_session_is_found),
+        cmocka_unit_test(a_wrong_order_is_found),
+        cmocka_unit_test(a_broken_lock_table_is_found),
+        cmocka_unit_test(a_broken_fence_is_found),
+        cmocka_unit_test(a_broken_session_is_found),
+        cmocka_unit_test(every_build_checks_ranks_and_waits),
         cmocka_unit_test(a_test_build_checks_at_each_lock),
     };
     return cmocka_run_group_tests(tests, make_sound_state, NULL);

@@ -485,6 +485,35 @@ static void a_file_is_freed_before_its_commit_is_taken(void **unused)
     assert_int_equal(world.flight_count, 0);
 }
 
+static void a_loss_fails_one_fsync_unless_a_write_has_reported_it(void **unused)
+{
+    (void)unused;
+    struct descriptor *reader = open_fd(STRANGER, READ);
+    for (unsigned round = 0; round < 2; round++) {
+        struct descriptor *fd = open_emptied(PARENT);
+        world_put(fd, PARENT, 0, "lost");
+        world_flush(fd);
+        world_answer(ERR_QUOTA);
+        assert_true(world.loss_count == round + 1 && world.loss.bytes == 4 && world.loss.cause == ERR_QUOTA);
+        assert_int_equal((round ? written_report_by_write : written_report)(machine, fd), ERR_QUOTA);
+        assert_int_equal(written_report_by_fsync(reader), round ? ERR_OK : ERR_QUOTA);
+        assert_int_equal(written_report_by_fsync(reader), ERR_OK);
+    }
+}
+
+static void a_crash_loses_a_buffer_only_once(void **unused)
+{
+    (void)unused;
+    world_put(open_emptied(PARENT), PARENT, 0, "lost");
+    world_replace_worker();
+    assert_true(world.loss.bytes == 4 && world.loss.cause == LOSS_BY_CRASH);
+    assert_int_equal(written_take_untold(world.fds->descriptor), ERR_SESSION_EXPIRED);
+    world.loss_count = 0;
+    world_replace_worker();
+    assert_int_equal(world.loss_count, 0);
+    assert_int_equal(written_take_untold(world.fds->descriptor), ERR_OK);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, world_begin, world_end)
 
 int main(void)
@@ -510,6 +539,8 @@ int main(void)
         CASE(a_commit_does_not_repeat_a_mode_that_was_sent_ahead),
         CASE(an_outage_puts_a_commit_off_unless_a_close_waits),
         CASE(a_loss_reaches_each_writer_and_drops_later_writes),
+        CASE(a_loss_fails_one_fsync_unless_a_write_has_reported_it),
+        CASE(a_crash_loses_a_buffer_only_once),
         CASE(a_later_commit_does_not_overtake),
         CASE(the_writes_of_two_processes_are_joined),
         CASE(a_commit_outlives_its_descriptor),

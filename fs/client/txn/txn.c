@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <getopt.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -45,10 +44,8 @@ static char *add_operation(struct txn *txn, char *line, size_t number)
 
 char *txn_parse(struct txn *txn, size_t len)
 {
-    static pthread_mutex_t getopt_lock = PTHREAD_MUTEX_INITIALIZER;
     char *wrong = NULL;
     size_t number = 0;
-    pthread_mutex_lock(&getopt_lock);
     for (size_t at = 0; wrong == NULL && at < len;) {
         char *line = txn->text + at;
         const char *end = memchr(line, '\n', len - at);
@@ -58,7 +55,6 @@ char *txn_parse(struct txn *txn, size_t len)
         wrong = strlen(line) == line_len ? add_operation(txn, line, number) : mem_text("a NUL byte");
         at += line_len + 1;
     }
-    pthread_mutex_unlock(&getopt_lock);
     char *message = wrong != NULL ? mem_format("line %zu: %s", number, wrong) : NULL;
     free(wrong);
     return message;

@@ -15,7 +15,7 @@ struct txn {
 };
 
 /* Parses the first `len` bytes of txn->text, which text_clean has prepared. Returns NULL, or a message that names the
- * line, which the caller frees. Any thread may call it. */
+ * line, which the caller frees. It uses getopt(3), so only one thread may call it at a time. */
 char *txn_parse(struct txn *txn, size_t len);
 void txn_free(struct txn *txn); /* NULL is allowed. */
 

@@ -11,6 +11,7 @@
  *   handles             one slot for each open description, by its fh
  *   owned               which process owns or has made which znode
  *   named               the node IDs of files that were opened without a name and have one now
+ *   losses              closed files whose next fsync has to report a lost write
  *   fenced              the processes that lost something under an earlier session
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
  *   retries             threads whose call the kernel is expected to repeat
@@ -80,6 +81,11 @@ struct handover_named {
     uint64_t nodeid;
 };
 
+struct handover_loss {
+    uint64_t ino;
+    int code;
+};
+
 struct handover_fenced {
     pid_t pid, group;
     uint64_t noted, claim;
@@ -112,6 +118,8 @@ struct handover {
     struct handover_owned owned[HANDOVER_OWNED];
     _Atomic uint32_t named_count; /* How many slots of `named` were ever used. */
     struct handover_named named[HANDOVER_NAMED];
+    _Atomic uint32_t loss_count;
+    struct handover_loss losses[LIMIT_LOSSES];
     _Atomic uint32_t fenced_current; /* The index of the valid element of `fenced`. */
     struct {
         size_t count;

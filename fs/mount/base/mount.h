@@ -32,6 +32,7 @@ struct mount {
     _Atomic uint64_t ended_session; /* Its last session whose end the tree has shown, or 0. */
     struct inodes *inodes;          /* what the kernel knows: inode.h */
     struct files *files;            /* open files: file.h */
+    struct losses *losses;          /* writes that were lost: losses.h */
     struct contents *contents;      /* the content of large files: content.h */
     struct handles *handles;        /* open descriptions of files and directories: handle.h */
     struct routes *routes;          /* what others have just moved, and which symlinks threads have read: route.h */

@@ -16,7 +16,7 @@ bool request_resumed(const struct mount *mount, uint64_t unique, struct result *
 {
     const struct resumed *resumed = mount->resumed;
     for (size_t i = 0; resumed && unique && i < resumed->requests; i++)
-        if (resumed->request[i].unique == unique) {
+        if ((resumed->request[i].unique | REQUEST_INDIRECT) == (unique | REQUEST_INDIRECT)) {
             *result = resumed->request[i].result;
             return true;
         }

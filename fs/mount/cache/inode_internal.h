@@ -43,6 +43,8 @@ struct inode {
     struct last_state last;
     uint64_t found_in;      /* The directory of the last lookup that found it, or 0. */
     char *found_as;         /* The name of that lookup, which the inode owns. */
+    uint64_t moved_zxid;    /* Its change_zxid when a lookup last found that another host had moved it, or 0. */
+    pid_t aliased_by;       /* The thread whose last lookup of it got an alias (ops/alias.h), or 0. */
     struct finder *finders; /* The inode owns this list. */
     struct dentry *dentry;  /* The inode owns this record (inode_dentry.h). NULL if there is none. */
     /* A file that was opened without a name and then linked has two records (inode_nodeid.h). Each names the other. The

@@ -45,6 +45,7 @@ void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent
         take_finder(inode, tid);
         inode_free_dentry(inode);
         inode->found_in = parent;
+        inode->aliased_by = inode->aliased_by == tid ? 0 : inode->aliased_by;
     }
     if (inode && (!inode->found_as || strcmp(inode->found_as, name) != 0)) {
         free(inode->found_as);
@@ -62,6 +63,35 @@ uint64_t inodes_found_as(struct inodes *inodes, uint64_t id, char name[LIMIT_NAM
         snprintf(name, LIMIT_NAME_BYTES + 1, "%s", inode->found_as);
     mutex_unlock(&inodes->lock);
     return parent;
+}
+
+uint64_t inodes_found_moved(struct inodes *inodes, uint64_t id, uint64_t zxid)
+{
+    mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find(inodes, id);
+    if (inode && zxid)
+        inode->moved_zxid = zxid;
+    zxid = inode ? inode->moved_zxid : 0;
+    mutex_unlock(&inodes->lock);
+    return zxid;
+}
+
+void inodes_set_aliased(struct inodes *inodes, uint64_t id, pid_t tid)
+{
+    mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find(inodes, id);
+    if (inode)
+        inode->aliased_by = tid;
+    mutex_unlock(&inodes->lock);
+}
+
+bool inodes_is_aliased(struct inodes *inodes, uint64_t id, pid_t tid)
+{
+    mutex_lock(&inodes->lock);
+    const struct inode *inode = inode_find(inodes, id);
+    const bool is_aliased = inode && tid && inode->aliased_by == tid;
+    mutex_unlock(&inodes->lock);
+    return is_aliased;
 }
 
 void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms)

@@ -15,6 +15,12 @@ enum { PATH_STALL_MS = 1000 };
 void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name);
 /* Copies the name of the last lookup, and returns its directory. Returns 0 if no lookup has found the inode. */
 uint64_t inodes_found_as(struct inodes *inodes, uint64_t id, char name[LIMIT_NAME_BYTES + 1]);
+/* Records that a lookup has found the inode moved, as of this zxid. With 0 it records nothing. Returns the last such
+ * zxid, or 0. */
+uint64_t inodes_found_moved(struct inodes *inodes, uint64_t id, uint64_t zxid);
+/* Records that the thread has got an alias of the inode. Its next lookup of the inode ends the record. */
+void inodes_set_aliased(struct inodes *inodes, uint64_t id, pid_t tid);
+bool inodes_is_aliased(struct inodes *inodes, uint64_t id, pid_t tid);
 
 /* Records that the thread's path to the inode is current. The record ends at `until_ms` (CLOCK_MONOTONIC). The inode's
  * name is not cached until then, so a later call of the thread begins with a lookup, which ends the record too. */

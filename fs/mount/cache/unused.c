@@ -10,6 +10,7 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_nodeid.h"
+#include "fs/mount/cache/sweep.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -40,8 +41,9 @@ struct unused {
     struct ids ahead;  /* Znodes to unsubscribe from if the kernel does not know them. */
     bool cannot_prune; /* The kernel does not support NOTIFY_PRUNE. */
     uint64_t asked_ms; /* When the inodes in doubt were last checked. */
-    /* The view's size when memory last ran short. The size must double before the next attempt to evict. */
-    uint64_t tried_bytes;
+    /* The view's size when memory last ran short. The next attempt to evict comes when that size has doubled, or at
+     * `retry_ms`. */
+    uint64_t tried_bytes, retry_ms;
 };
 
 struct unused *unused_new(void)
@@ -212,13 +214,16 @@ static void look_at_memory(struct mount *mount)
     const uint64_t bytes = state_view_bytes(state);
     if (bytes <= mount->memory)
         unused->tried_bytes = 0;
-    if (bytes > mount->memory && bytes > 2 * unused->tried_bytes) {
+    if (bytes > mount->memory && (bytes > 2 * unused->tried_bytes || clock_ms() >= unused->retry_ms)) {
+        uint64_t names = 0;
         unused->tried_bytes = bytes;
-        for (uint64_t cursor = 0; (node = state_each_node(state, &cursor));)
-            if (node_has_names(node) && !node_is_partial(node) && node_own_id(node) != mount->root) {
+        for (uint64_t cursor = 0; (node = state_each_node(state, &cursor)); names++)
+            if (node_has_names(node) && !node_is_partial(node) && node_own_id(node) != mount->root &&
+                !client_keeps(mount->client, node)) {
                 note_id(&unused->stale, node_own_id(node));
                 note_id(&unused->ahead, node_own_id(node));
             }
+        unused->retry_ms = sweep_next_ms(names);
     }
     client_unlock(mount->client);
 }

@@ -6,6 +6,7 @@
 
 #include "fs/mount/control/calls.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/losses.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
@@ -62,6 +63,12 @@ static void print_staleness(FILE *to, struct mount *mount, const struct client_i
                     atomic_load(&mount->stale_reads.total));
 }
 
+static void print_losses(FILE *to, struct loss_totals totals)
+{
+    figures_counter(to, "mount_lost_writes_total", "Buffers that were discarded without a commit.", totals.buffers);
+    figures_counter(to, "mount_lost_bytes_total", "The bytes in those buffers.", totals.bytes);
+}
+
 static void print_memory(FILE *to, struct mount *mount, const struct client_info *info)
 {
     struct pasts_info pasts;
@@ -106,6 +113,7 @@ struct data *metrics_text(struct mount *mount, const struct message_status *stat
     print_session(to, &info, status);
     print_staleness(to, mount, &info);
     print_calls(to, mount->calls);
+    print_losses(to, losses_totals(mount->losses));
     print_memory(to, mount, &info);
     print_events(to, mount);
     figures_gauge(to, "mount_owned", "Ephemerals that end with a process here.", (double)owners_count(mount));

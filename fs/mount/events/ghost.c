@@ -294,6 +294,11 @@ void ghosts_touch_virtual(struct ghosts *ghosts, fuse_ino_t ino)
                      &(struct ghost_change){.kind = GHOST_TOUCH, .node_kind = KIND_FILE, .id = ino, .name = ""});
 }
 
+bool ghosts_work(const struct ghosts *ghosts)
+{
+    return ghosts && !atomic_load(&ghosts->refused);
+}
+
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info)
 {
     mutex_lock(&ghosts->lock);

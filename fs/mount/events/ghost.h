@@ -65,6 +65,8 @@ struct ghosts_info {
     bool refused;       /* No event is raised, because the kernel refuses what ghosts do. The log says why. */
 };
 void ghosts_info(struct ghosts *ghosts, struct ghosts_info *info);
+/* Returns whether events are raised at all; false if `ghosts` is NULL. It takes no lock. */
+bool ghosts_work(const struct ghosts *ghosts);
 /* Returns whether the changes made while there was no worker are known. Until then the kernel must keep all its
  * names. */
 bool ghosts_caught_up(struct ghosts *ghosts);

@@ -1,12 +1,11 @@
 #include "fs/mount/files/content.h"
 
-#include <semaphore.h>
 #include <stdlib.h>
 
-#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/inode_path.h"
+#include "fs/mount/cache/sweep.h"
 #include "fs/mount/files/file.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -16,7 +15,6 @@
 
 enum {
     SLOTS = 4096,     /* Files share a slot by their ids. A collision only makes content stay longer. */
-    RECHECK_MS = 500, /* While open files keep the view too large, it is checked this often. */
     REPEAT_MS = 2000, /* The kernel is expected to repeat an open within this time. */
 };
 
@@ -31,7 +29,7 @@ struct contents {
     } names[SLOTS];
     /* Only the client thread uses these fields. */
     uint64_t left_bytes; /* The view's size after the last scan. */
-    uint64_t recheck_ms; /* When to scan again even if the view has not grown, or 0. */
+    uint64_t recheck_ms; /* When to scan again even if the view has not grown. */
 };
 
 struct contents *contents_new(void)
@@ -118,35 +116,6 @@ void content_keep_last(struct mount *mount, uint64_t id, struct data *data)
         inodes_set_data(mount->inodes, id, data);
 }
 
-struct awaited_fetch {
-    sem_t done;
-    int code;
-};
-
-static void end_awaited_fetch(void *arg, const struct result *result)
-{
-    struct awaited_fetch *fetch = arg;
-    fetch->code = result->code;
-    sem_post(&fetch->done);
-}
-
-int content_await(struct mount *mount, fuse_ino_t ino)
-{
-    struct awaited_fetch fetch;
-    rank_assert_none();
-    if (!files_lacks_base(mount->files, ino))
-        return ERR_OK;
-    sem_init(&fetch.done, 0, 0);
-    client_subscribe(mount->client, SUBSCRIBE_FETCH, znode_of(mount, ino), end_awaited_fetch, &fetch);
-    while (sem_wait(&fetch.done) != 0)
-        continue;
-    sem_destroy(&fetch.done);
-    struct file *file = files_open(mount, ino, znode_of(mount, ino), NULL);
-    files_lock(mount);
-    files_leave(mount, file);
-    return fetch.code;
-}
-
 /* A wait sets the time before it ends, so the count must be checked first. */
 static bool is_awaited(const struct contents *contents, const struct node *file)
 {
@@ -171,7 +140,6 @@ struct candidate {
 struct candidates {
     struct candidate *list;
     size_t count, capacity;
-    bool has_open; /* some content could go if its file were closed */
 };
 
 static void add_files(struct mount *mount, const struct node *directory, struct candidates *found)
@@ -184,10 +152,8 @@ static void add_files(struct mount *mount, const struct node *directory, struct 
         if (node_is_hard_link(file) || !node_is_large_file(file) || data_is_absent(node_data(file)) ||
             client_keeps(mount->client, file))
             continue;
-        if (!is_closed(mount, id) || is_awaited(mount->contents, file)) {
-            found->has_open = true;
+        if (!is_closed(mount, id) || is_awaited(mount->contents, file))
             continue;
-        }
         found->list = mem_reserve(found->list, &found->capacity, found->count + 1, sizeof *found->list);
         found->list[found->count++] =
             (struct candidate){atomic_load(&mount->contents->opened[id % SLOTS]), id, data_size(node_data(file))};
@@ -199,14 +165,14 @@ static int compare_opened(const void *a, const void *b)
     return number_compare(&((const struct candidate *)a)->opened, &((const struct candidate *)b)->opened);
 }
 
-/* Drops content until the view has about `wanted_bytes`. Returns whether more could be dropped later. */
-static bool drop_down_to(struct mount *mount, uint64_t wanted_bytes)
+/* Drops content until the view has about `wanted_bytes`. Returns how many names the view has. */
+static uint64_t drop_down_to(struct mount *mount, uint64_t wanted_bytes)
 {
     struct candidates found = {0};
     const struct node *node;
     const struct state *state = client_lock(mount->client);
-    uint64_t bytes = state_view_bytes(state);
-    for (uint64_t cursor = 0; (node = state_each_node(state, &cursor));)
+    uint64_t bytes = state_view_bytes(state), names = 0;
+    for (uint64_t cursor = 0; (node = state_each_node(state, &cursor)); names++)
         if (node_has_names(node))
             add_files(mount, node, &found);
     client_unlock(mount->client);
@@ -224,7 +190,7 @@ static bool drop_down_to(struct mount *mount, uint64_t wanted_bytes)
         inode_follow(mount, ids[i]);
     free(ids);
     free(found.list);
-    return found.has_open || count == LIMIT_SUBSCRIPTIONS;
+    return names;
 }
 
 static uint64_t view_bytes(struct mount *mount)
@@ -234,7 +200,7 @@ static uint64_t view_bytes(struct mount *mount)
     return bytes;
 }
 
-/* A scan takes time in proportion to the view, so the next one waits until the view has grown by an eighth. */
+/* A scan takes time in proportion to the view, so the next one comes early only if the view has grown by an eighth. */
 void contents_drop(struct mount *mount)
 {
     struct contents *contents = mount->contents;
@@ -242,10 +208,8 @@ void contents_drop(struct mount *mount)
     contents->left_bytes = number_min(contents->left_bytes, bytes);
     if (bytes <= mount->memory)
         return;
-    const bool is_due = contents->recheck_ms && clock_ms() >= contents->recheck_ms;
-    if (!is_due && bytes <= contents->left_bytes + contents->left_bytes / 8)
+    if (clock_ms() < contents->recheck_ms && bytes <= contents->left_bytes + contents->left_bytes / 8)
         return;
-    const bool has_more = drop_down_to(mount, mount->memory / 4 * 3);
+    contents->recheck_ms = sweep_next_ms(drop_down_to(mount, mount->memory / 4 * 3));
     contents->left_bytes = view_bytes(mount);
-    contents->recheck_ms = has_more ? clock_ms() + RECHECK_MS : 0;
 }

@@ -35,10 +35,6 @@ void content_end_wait(struct mount *mount, const struct content_wait *wait);
 /* Gives a removed file the content that was on its way, for the opens that wait. The data is borrowed. */
 void content_keep_last(struct mount *mount, uint64_t id, struct data *data);
 
-/* A descriptor that was opened for appends can still truncate, or write in place. This waits for the content that such
- * a change rests on, if the open file lacks it. Returns ERR_OK or the error of the fetch. The caller holds no lock. */
-int content_await(struct mount *mount, fuse_ino_t ino);
-
 /* Drops content if the view is too large. The client thread calls it when it is idle. */
 void contents_drop(struct mount *mount);
 

@@ -8,6 +8,7 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/files/losses.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
@@ -17,7 +18,7 @@
 
 struct files {
     struct mutex lock;
-    pthread_cond_t released; /* A file is no longer closing. */
+    pthread_cond_t released; /* A RELEASE may have dropped a buffer. */
     struct written *written;
     struct file *table, *closing;
     struct unnamed_room unnamed;
@@ -25,12 +26,18 @@ struct files {
     _Atomic int64_t leader_ahead_ns; /* How far the leader's clock is ahead of this host's. */
 };
 
-struct files *files_new(uint32_t commit_ms)
+static void log_loss(void *arg, const struct written_loss *loss)
+{
+    losses_log(arg, loss);
+}
+
+struct files *files_new(struct mount *mount, uint32_t commit_ms)
 {
     struct files *files = mem_new(sizeof *files);
     mutex_init(&files->lock, RANK_FILES);
     condition_init(&files->released);
-    files->written = written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, inquire_reaped, NULL);
+    files->written =
+        written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, (struct written_hooks){inquire_reaped, log_loss, mount});
     files->wakes_ms = UINT64_MAX;
     return files;
 }
@@ -62,6 +69,8 @@ void files_unlock(struct mount *mount)
         files->wakes_ms = written_due_ms(files->written);
         writeback_schedule(mount->writeback, files->wakes_ms);
     }
+    if (files->closing)
+        pthread_cond_broadcast(&files->released);
     mutex_unlock(&files->lock);
 }
 
@@ -312,11 +321,6 @@ bool files_has_writers(struct files *files, fuse_ino_t ino)
     return glance(files, ino).has_writers;
 }
 
-bool files_lacks_base(struct files *files, fuse_ino_t ino)
-{
-    return glance(files, ino).lacks_base;
-}
-
 bool files_in_flux(struct files *files, fuse_ino_t ino)
 {
     return glance(files, ino).in_flux;
@@ -369,6 +373,7 @@ void files_set_closing(struct mount *mount, struct file *file, bool closing)
     if (file->closing_ms) {
         DL_DELETE2(files->closing, file, closing_prev, closing_next);
         pthread_cond_broadcast(&files->released);
+        writeback_count_release(mount->writeback);
     }
     file->closing_ms = closing ? clock_ms() + UNBORN_WAIT_MS : 0;
     if (closing)
@@ -384,19 +389,23 @@ static const struct file *find_closing(struct files *files, fuse_ino_t ino, uint
     return file && file->closing_ms <= until_ms && file->closing_ms > clock_ms() ? file : NULL;
 }
 
-void files_wait_closing(struct files *files, fuse_ino_t ino)
+uint64_t files_closing_ms(struct files *files, fuse_ino_t ino, uint64_t limit_ms)
 {
     mutex_lock(&files->lock);
-    const uint64_t until_ms = files->closing ? clock_ms() + UNBORN_WAIT_MS : 0;
-    for (const struct file *file; until_ms && (file = find_closing(files, ino, until_ms));) {
-        const struct timespec until = clock_at_ms(file->closing_ms);
-        mutex_wait(&files->lock, &files->released, &until);
-    }
+    const struct file *file = files->closing ? find_closing(files, ino, limit_ms) : NULL;
+    const uint64_t closing_ms = file ? file->closing_ms : 0;
     mutex_unlock(&files->lock);
+    return closing_ms;
 }
 
 void files_wait_dropping(struct files *files, fuse_ino_t ino)
 {
-    if (glance(files, ino).doomed)
-        files_wait_closing(files, ino);
+    mutex_lock(&files->lock);
+    const uint64_t limit_ms = files->closing ? clock_ms() + UNBORN_WAIT_MS : 0;
+    const struct file *file;
+    while (limit_ms && (file = find_closing(files, ino, limit_ms)) && written_file_facts(file->written).doomed) {
+        const struct timespec until = clock_at_ms(file->closing_ms);
+        mutex_wait(&files->lock, &files->released, &until);
+    }
+    mutex_unlock(&files->lock);
 }

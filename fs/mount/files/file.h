@@ -28,7 +28,7 @@ struct file {
     UT_hash_handle hh; /* A FILE_TEXT is in no table. */
 };
 
-struct files *files_new(uint32_t commit_ms); /* 0 means DEFAULT_COMMIT_MS. */
+struct files *files_new(struct mount *mount, uint32_t commit_ms); /* 0 means DEFAULT_COMMIT_MS. */
 void files_free(struct files *files);
 
 /* --- the lock --- */
@@ -79,7 +79,6 @@ bool files_is_deleting(struct files *files, fuse_ino_t ino);
 bool files_has_writers(struct files *files, fuse_ino_t ino);
 /* Returns whether the file's attributes depend on who asks, or may change without a change of the tree. */
 bool files_in_flux(struct files *files, fuse_ino_t ino);
-bool files_lacks_base(struct files *files, fuse_ino_t ino);
 /* Returns whether a file is open and has no name. If so, *last is its data (a reference for the caller). */
 bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 
@@ -96,10 +95,11 @@ void files_tick(struct mount *mount);
 /* --- commits that wait for a RELEASE --- */
 
 void files_set_closing(struct mount *mount, struct file *file, bool closing); /* It needs the lock. */
-/* Waits at most UNBORN_WAIT_MS from the close for the RELEASE of this inode, or of all inodes if it is 0. If none
- * comes, another process still has the descriptor. */
-void files_wait_closing(struct files *files, fuse_ino_t ino);
-/* Does the same if that RELEASE would drop a killed writer's buffer, which a read or write must not meet. */
+/* Returns until when a call waits for the RELEASE of this inode, or of all inodes if it is 0, or returns 0. Closes that
+ * are awaited beyond `limit_ms` do not count. If no RELEASE comes, another process still has the descriptor. */
+uint64_t files_closing_ms(struct files *files, fuse_ino_t ino, uint64_t limit_ms);
+/* Blocks while a RELEASE is under way that drops a killed writer's buffer, which a read or write must not meet. That
+ * takes no replica. The call cannot be parked, because it may hold a page that the thread of writeback.h waits for. */
 void files_wait_dropping(struct files *files, fuse_ino_t ino);
 
 #endif

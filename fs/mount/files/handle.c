@@ -9,6 +9,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/listing.h"
+#include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
 
@@ -52,6 +53,8 @@ static void destroy(struct handle *handle)
     struct mount *mount = handle->mount;
     if (handle->file) {
         struct written *written = files_lock(mount);
+        if (!file_has_no_name(written_file_facts(handle->file->written).state))
+            losses_keep(mount, handle->ino, written_take_untold(handle->descriptor));
         written_free_descriptor(written, handle->descriptor);
         if (handle->orphaned && handle->file->handles == 1) /* Nobody must open its empty content again. */
             written_changed(written, handle->file->written, (struct committed){.state = FILE_LOST});

@@ -113,9 +113,11 @@ struct written *handle_enter(struct handle *handle, struct family *family);
  * `empties`, the change is a truncation to zero. Here and in handle_edit, `req` is NULL for a mapped page. */
 struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size);
 /* Returns ERR_OK if `len` more bytes can be buffered while the file goes from one size to another. Otherwise it returns
- * TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES, unnamed_room.h), QUOTA, TREE_FULL, or the reason why nothing can be written.
- */
+ * TOO_BIG, NO_SPACE (LIMIT_STAGED_BYTES, unnamed_room.h), or the reason why nothing can be written. */
 int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uint64_t len);
+/* Returns ERR_QUOTA or ERR_TREE_FULL if the view has no room for the file at this size, and else ERR_OK. The view's
+ * sums may be out of date. */
+int handle_forecast(const struct handle *handle, uint64_t size);
 /* Buffers a PUT, a TRUNCATE or a GROW, with the results of handle_may_write. commits_run must follow. */
 int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit);
 /* Does the same for O_TRUNC. Returns ERR_BUSY if the visit has to wait. */

@@ -1,7 +1,10 @@
 /* Checks the changes that are made through a handle, and passes them to the state machine. */
 #include "fs/mount/files/handle.h"
+#include "fs/mount/files/losses.h"
 #include "fs/mount/processes/author.h"
+#include "fs/mount/processes/fence.h"
 #include "proto/base/number.h"
+#include "replica/state/access/room.h"
 #include "replica/state/tree_limit.h"
 
 bool handle_has_data(const struct handle *handle)
@@ -59,30 +62,21 @@ struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, u
 
 /* --- limits --- */
 
-/* Returns whether the quotas of the directories above the znode allow this growth. It mirrors
- * replica/state/access/quota.c. */
-static bool quota_allows(struct handle *handle, uint64_t growth)
+/* The replicas count a commit's growth from the committed size, however many writes have led to it. */
+int handle_forecast(const struct handle *handle, uint64_t size)
 {
-    struct node_stat stat;
-    bool allowed = true;
     const struct state *state = client_lock(handle->mount->client);
-    const struct node *node = state_node(state, handle->id);
-    while (node && allowed && (node = node_parent(state, node))) {
-        node_stat(node, &stat);
-        allowed = !stat.max_bytes || stat.subtree_bytes - stat.size + growth <= stat.max_bytes;
+    const struct node *node = handle_has_data(handle) ? state_node(state, handle->id) : NULL;
+    const uint64_t before = node ? data_size(node_data(node)) : size;
+    int code = ERR_OK;
+    if (size > before && state_file_fits(state, before, size)) {
+        if (node_is_under_quota(node) && (int64_t)(size - before) > room_below(state, node_parent(state, node)).bytes)
+            code = ERR_QUOTA;
+        else if (!tree_has_room_for(state, node, size))
+            code = ERR_TREE_FULL;
     }
     client_unlock(handle->mount->client);
-    return allowed;
-}
-
-/* Returns whether the limit of the whole tree allows the file this size. */
-static bool tree_allows(struct handle *handle, uint64_t size)
-{
-    const struct state *state = client_lock(handle->mount->client);
-    const struct node *node = state_node(state, handle->id);
-    const bool allowed = !node || tree_has_room_for(state, node, size);
-    client_unlock(handle->mount->client);
-    return allowed;
+    return code;
 }
 
 bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after)
@@ -113,8 +107,9 @@ int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uin
 {
     struct mount *mount = handle->mount;
     struct written *written = files_lock(mount);
-    int code =
-        written_descriptor_facts(handle->descriptor).writes ? written_report(written, handle->descriptor) : ERR_INVALID;
+    int code = written_descriptor_facts(handle->descriptor).writes
+                   ? written_report_by_write(written, handle->descriptor)
+                   : ERR_INVALID;
     const bool is_unnamed = file_has_no_name(written_file_facts(handle->file->written).state);
     const bool has_room = written_facts(written).bytes + len <= LIMIT_STAGED_BYTES;
     files_unlock(mount);
@@ -129,13 +124,7 @@ int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uin
         return ERR_TOO_BIG;
     if (!has_room)
         return ERR_NO_SPACE;
-    if (is_unnamed)
-        return take_unnamed_room(handle, before, after, len);
-    if (handle_has_data(handle) && after > before && !quota_allows(handle, after - before))
-        return ERR_QUOTA;
-    if (handle_has_data(handle) && after > before && !tree_allows(handle, after))
-        return ERR_TREE_FULL;
-    return ERR_OK;
+    return is_unnamed ? take_unnamed_room(handle, before, after, len) : ERR_OK;
 }
 
 /* --- changes. A commit may fail between the check and the input, so each looks at the error again. --- */
@@ -145,16 +134,21 @@ int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit)
     struct descriptor *descriptor = handle->descriptor;
     uint64_t size;
     const struct actor actor = handle_actor(handle, req, edit.kind == EDIT_TRUNCATE && !edit.offset, &size);
-    int code = handle_may_write(handle, size, edit.offset + edit.data.len, edit.data.len);
+    /* The kernel names no writer for a mapped page, so the opener stands for it. */
+    const bool is_fenced = !req && fence_holds(handle->mount, handle->mode.opener, 0);
+    int code =
+        is_fenced ? ERR_SESSION_EXPIRED : handle_may_write(handle, size, edit.offset + edit.data.len, edit.data.len);
     struct written *written = files_lock(handle->mount);
     if (code == ERR_OK)
-        code = written_report(written, descriptor);
+        code = written_report_by_write(written, descriptor);
     if (code == ERR_OK)
         code = edit.kind == EDIT_PUT    ? written_write(written, descriptor, &actor, edit.offset, edit.data)
                : edit.kind == EDIT_GROW ? written_grow(written, descriptor, &actor, edit.offset)
                                         : written_resize(written, descriptor, &actor, edit.offset);
     if (code != ERR_OK && edit.kind == EDIT_PUT)
         written_refused(written, descriptor, code);
+    if (code != ERR_OK && !req) /* The program has stored these bytes long ago. */
+        losses_log(handle->mount, &(struct written_loss){handle->file, actor.author, edit.data.len, code});
     files_unlock(handle->mount);
     return code;
 }
@@ -167,7 +161,7 @@ int handle_empty(struct handle *handle, fuse_req_t req, struct visit *visit)
     struct written *written = files_lock(handle->mount);
     visit->family = actor.family;
     if (code == ERR_OK)
-        code = written_report(written, handle->descriptor);
+        code = written_report_by_write(written, handle->descriptor);
     if (code == ERR_OK && written_must_wait(written, handle->file->written, visit))
         code = ERR_BUSY;
     if (code == ERR_OK)

@@ -102,14 +102,21 @@ static bool is_on_route(const struct route *route, uint64_t id)
     return false;
 }
 
-static bool leads_to_file(const struct state *state, const struct route *route)
+static uint64_t end_of_route(const struct state *state, const struct route *route)
 {
     struct node_stat stat = {0};
     int code;
     const struct node *node = state_find(state, route_check(route).check.at, &code);
     if (node)
         node_stat(node, &stat);
-    return stat.id == route->ids[0];
+    return stat.id;
+}
+
+uint64_t origin_target(struct mount *mount, const struct origin *origin)
+{
+    const uint64_t id = end_of_route(client_lock(mount->client), &origin->route);
+    client_unlock(mount->client);
+    return id;
 }
 
 /* A request that was under way at the open may have been committed before the open, and other hosts may have acted on
@@ -130,7 +137,7 @@ void origins_changed(struct mount *mount, const struct changes *changes, const s
     {
         if (change && !is_on_route(&origin->route, change->id))
             continue;
-        const bool broken = !leads_to_file(state, &origin->route);
+        const bool broken = end_of_route(state, &origin->route) != origin->route.ids[0];
         if (broken == origin->broken)
             continue;
         origin->broken = broken;

@@ -48,6 +48,8 @@ void origin_free(struct mount *mount, struct origin *origin); /* NULL is allowed
 
 /* Returns whether the path needs no check any more, because this mount has removed or moved the file since the open. */
 bool origin_is_moot(struct mount *mount, const struct origin *origin);
+/* Returns the znode to which the path leads in the view, or 0. */
+uint64_t origin_target(struct mount *mount, const struct origin *origin);
 /* Returns the times of an origin whose check, sent at `sent_ns`, has just failed. Call it in the client thread. */
 struct origin_times origin_times(struct mount *mount, const struct origin *origin, uint64_t sent_ns);
 /* Returns whether the open came after the change that broke its path. In doubt it returns true, which loses no data. */

@@ -16,9 +16,10 @@ struct writeback {
     struct mount *mount;
     struct mutex lock;
     pthread_cond_t changed;
-    uint64_t due_ms;          /* When to call `commit`, or UINT64_MAX. */
-    struct alarm *alarms;     /* Unordered. Each close that waits for a majority has one. */
-    uint64_t sleeps_until_ms; /* 0 while the thread is awake. */
+    uint64_t due_ms;           /* When to call `commit`, or UINT64_MAX. */
+    struct alarm *alarms;      /* Unordered. Each close that waits for a majority has one. */
+    uint64_t sleeps_until_ms;  /* 0 while the thread is awake. */
+    _Atomic uint64_t releases; /* It changes only under the lock. */
     bool started, stopping;
     pthread_t thread;
 };
@@ -28,6 +29,7 @@ struct writeback *writeback_new(void (*commit)(struct mount *mount, bool stoppin
     struct writeback *writeback = mem_new(sizeof *writeback);
     writeback->commit = commit;
     writeback->mount = mount;
+    writeback->releases = 1;
     writeback->due_ms = UINT64_MAX;
     mutex_init(&writeback->lock, RANK_WRITEBACK);
     condition_init(&writeback->changed);
@@ -54,12 +56,35 @@ void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm)
 {
     mutex_lock(&writeback->lock);
     const bool stopping = writeback->stopping;
+    if (alarm->releases && alarm->releases != writeback->releases)
+        alarm->due_ms = 0;
     if (!stopping)
         DL_APPEND(writeback->alarms, alarm);
-    pthread_cond_signal(&writeback->changed);
+    if (alarm->due_ms < writeback->sleeps_until_ms)
+        pthread_cond_signal(&writeback->changed);
     mutex_unlock(&writeback->lock);
     if (stopping)
         alarm->ring(alarm, true);
+}
+
+uint64_t writeback_releases(const struct writeback *writeback)
+{
+    return writeback->releases;
+}
+
+void writeback_count_release(struct writeback *writeback)
+{
+    struct alarm *alarm;
+    mutex_lock(&writeback->lock);
+    writeback->releases++;
+    DL_FOREACH(writeback->alarms, alarm)
+    {
+        if (!alarm->releases)
+            continue;
+        alarm->due_ms = 0;
+        pthread_cond_signal(&writeback->changed);
+    }
+    mutex_unlock(&writeback->lock);
 }
 
 /* Returns the alarm that is due first, or NULL. The caller holds the lock. */

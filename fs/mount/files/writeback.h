@@ -26,10 +26,16 @@ struct alarm {
     uint64_t due_ms; /* when the commit is due, on CLOCK_MONOTONIC; 0: at once */
     /* Called once, and may free the alarm. `stopping` means that the mount is ending before the alarm was due. */
     void (*ring)(struct alarm *alarm, bool stopping);
+    /* Unless this is 0, the alarm is also due once writeback_releases returns another number. */
+    uint64_t releases;
     struct alarm *prev, *next;
 };
 
 /* Borrows the alarm until it rings. After writeback_stop it rings at once, in the caller's thread. */
 void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm);
+
+/* These count the RELEASE requests that other calls may have waited for. The count is never 0. */
+uint64_t writeback_releases(const struct writeback *writeback);
+void writeback_count_release(struct writeback *writeback);
 
 #endif

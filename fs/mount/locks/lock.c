@@ -12,6 +12,7 @@
 #include <utlist.h>
 
 #include "fs/mount/base/unnamed.h"
+#include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/processes/fence.h"
@@ -21,10 +22,10 @@ enum { RETRY_MS = 100 }; /* between attempts to submit an unlock */
 
 /* --- the thread --- */
 
-static void sleep_until(struct locks *locks, pthread_cond_t *cond, uint64_t until_ms)
+static void sleep_until(struct locks *locks, uint64_t until_ms)
 {
     struct timespec until = clock_at_ms(until_ms);
-    mutex_wait(&locks->mutex, cond, until_ms == UINT64_MAX ? NULL : &until);
+    mutex_wait(&locks->mutex, &locks->moved, until_ms == UINT64_MAX ? NULL : &until);
 }
 
 static void *run_locks(void *arg)
@@ -40,7 +41,7 @@ static void *run_locks(void *arg)
         if (again && tried_ms + RETRY_MS < due_ms)
             due_ms = tried_ms + RETRY_MS;
         if (!locks->stopping && clock_ms() < due_ms)
-            sleep_until(locks, &locks->moved, due_ms);
+            sleep_until(locks, due_ms);
         bool stopping = locks->stopping;
         locks_leave(locks);
         if (stopping)
@@ -61,7 +62,6 @@ struct locks *locks_new(struct mount *mount)
     mutex_init(&locks->order, RANK_LOCK_ORDER);
     mutex_init(&locks->mutex, RANK_LOCK_TABLE);
     condition_init(&locks->moved);
-    condition_init(&locks->released);
     if (!pthread_create(&locks->thread, NULL, run_locks, locks))
         return locks;
     free(locks);
@@ -113,7 +113,6 @@ void locks_free(struct locks *locks)
     locks_expired(locks);
     unnamed_free(locks);
     pthread_cond_destroy(&locks->moved);
-    pthread_cond_destroy(&locks->released);
     mutex_destroy(&locks->mutex);
     mutex_destroy(&locks->order);
     free(locks);
@@ -154,8 +153,8 @@ void locks_release(struct locks *locks, const struct handle *handle)
     lock_give_up(locks, &op, NULL, NULL, ERR_OK);
     mutex_lock(&locks->mutex);
     held_locks_end(locks, handle);
-    pthread_cond_broadcast(&locks->released);
     locks_leave(locks);
+    writeback_count_release(locks->mount->writeback);
 }
 
 /* --- requests of the kernel --- */
@@ -165,14 +164,12 @@ void locks_unlock(struct locks *locks, const struct op_unlock *op, fuse_req_t re
     lock_give_up(locks, op, NULL, req, code);
 }
 
-/* Later closes do not extend the wait, because a holder's children close inherited descriptors again and again. */
-void locks_wait_for_release(struct locks *locks, const struct handle *handle)
+uint64_t locks_closing_ms(struct locks *locks, const struct handle *handle)
 {
     mutex_lock(&locks->mutex);
-    uint64_t until_ms = held_locks_closing_ms(locks, handle), now_ms;
-    while ((now_ms = clock_ms()) < until_ms && held_locks_closing_ms(locks, handle) > now_ms)
-        sleep_until(locks, &locks->released, until_ms);
+    const uint64_t until_ms = held_locks_closing_ms(locks, handle);
     locks_leave(locks);
+    return until_ms;
 }
 
 bool locks_hold(struct locks *locks, const struct op_unlock *op)

@@ -45,9 +45,8 @@ void locks_expired(struct locks *locks);
 /* Submits a lock request and answers it when it ends. The caller has checked `op` in `session`; the command is
  * borrowed. */
 void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, uint64_t session);
-/* Waits at most LOCK_RELEASE_MS for the RELEASE, which may be under way, of another handle with a lock on the same
- * file. */
-void locks_wait_for_release(struct locks *locks, const struct handle *handle);
+/* Returns until when the RELEASE of another handle with a lock on the same file may be under way, or 0. */
+uint64_t locks_closing_ms(struct locks *locks, const struct handle *handle);
 /* Returns whether the owner named in `op` holds or requests any lock on that znode. */
 bool locks_hold(struct locks *locks, const struct op_unlock *op);
 /* Returns the unlock that releases the lock `op`. */

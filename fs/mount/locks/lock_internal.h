@@ -117,8 +117,7 @@ struct locks {
     struct mount *mount;
     struct mutex order; /* Orders the submissions. It is taken before `mutex`. */
     struct mutex mutex;
-    pthread_cond_t moved;    /* Signalled when a wait is kept or an unlock needs a retry. */
-    pthread_cond_t released; /* Signalled when a handle with held_locks is released. */
+    pthread_cond_t moved; /* Signalled when a wait is kept or an unlock needs a retry. */
     struct lock_node *nodes;
     struct release *releases; /* The unfinished unlocks, in order. */
     struct own_lock *unnamed; /* The locks on files without a name (lock_unnamed.c). */

@@ -4,6 +4,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 
 /* --- under the mutex --- */
@@ -225,6 +226,8 @@ static void on_interrupt(fuse_req_t req, void *arg)
 {
     struct wait *wait = arg;
     struct locks *locks = wait->locks;
+    if (!wait->op.wait && !process_is_interrupted(fuse_req_ctx(req)->pid)) /* A local disk would answer at once. */
+        return;
     mutex_lock(&locks->mutex);
     bool mine = wait->req == req;
     if (mine) {

@@ -7,6 +7,7 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/commit/announce.h"
+#include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
@@ -62,7 +63,7 @@ static void give_birth(fuse_req_t req, struct handle *handle)
 }
 
 /* Takes over the handle's lock and reference. */
-static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked)
+static void send_lock(struct handle *handle, fuse_req_t req, const struct op_lock *asked)
 {
     struct mount *mount = handle->mount;
     char command[LIMIT_COMMAND_BYTES];
@@ -87,11 +88,29 @@ static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_l
     } else {
         fence_sees(mount, fuse_req_ctx(req)->pid);
         give_birth(req, handle);
-        if (!op->wait)
-            locks_wait_for_release(mount->locks, handle);
         lock_ask(handle, req, op, session);
     }
     handle_unref(handle);
+}
+
+static void send_after_release(struct call *call)
+{
+    handle_relock(handle_ref(call->handle));
+    send_lock(call->handle, call->req, &call->lock);
+}
+
+/* A request that does not wait must not fail for a lock whose file was closed before. Takes over the handle's lock and
+ * reference. */
+static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_lock *op)
+{
+    struct call *call = op->wait ? NULL : closing_call_of_lock(req, handle, send_after_release);
+    if (!call) {
+        send_lock(handle, req, op);
+        return;
+    }
+    call->lock = *op;
+    handle_unlock(handle);
+    closing_await(call);
 }
 
 /* The handle may have moved to another file. */

@@ -16,6 +16,7 @@
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/close_to_open.h"
+#include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/call.h"
@@ -117,7 +118,7 @@ static void open_with_content(fuse_req_t req, struct opening *opening)
 
 static void finish_sums(struct call *call, const struct result *result)
 {
-    if (has_come(call, result))
+    if (sums_will_do(call->mount, result) || has_come(call, result))
         open_with_content(call->req, call->copy);
 }
 
@@ -360,6 +361,9 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_asking(req, ino, fi);
         return;
     }
-    files_wait_closing(mount_of(req)->files, ino);
-    open_after_writes(req, ino, fi, 0);
+    struct call *call = closing_call(req, ino, open_waited);
+    if (call)
+        closing_await(call_opening(call, ino, fi));
+    else
+        open_after_writes(req, ino, fi, 0);
 }

@@ -7,10 +7,10 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
-#include "fs/mount/files/content.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/subscribe.h"
+#include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/inquiry.h"
@@ -24,17 +24,6 @@ static struct handle *handle_at(fuse_req_t req, const struct fuse_file_info *fi,
     if (!handle)
         reply_code(req, ERR_INVALID);
     return handle;
-}
-
-static struct handle *handle_to_write(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi, off_t offset,
-                                      bool needs_content)
-{
-    files_wait_dropping(mount_of(req)->files, ino);
-    const int code = needs_content ? content_await(mount_of(req), ino) : ERR_OK;
-    if (code == ERR_OK)
-        return handle_at(req, fi, offset);
-    reply_code(req, code);
-    return NULL;
 }
 
 /* --- reading --- */
@@ -157,7 +146,7 @@ static int check_text(struct handle *handle)
 
 static int write_bytes(struct handle *handle, fuse_req_t req, bool is_page, uint64_t offset, struct bytes bytes)
 {
-    int code = fence_check(req);
+    int code = is_page ? ERR_OK : fence_check(req);
     if (code == ERR_OK)
         code = handle_edit(handle, is_page ? NULL : req, (struct edit){EDIT_PUT, offset, bytes});
     return code == ERR_OK && !handle_has_data(handle) ? check_text(handle) : code;
@@ -174,7 +163,8 @@ static void note_if_log(struct handle *handle, pid_t tid)
     files_lock(mount);
     const bool may_be = written_may_be_log(handle->descriptor, tid);
     files_unlock(mount);
-    if (!may_be || inquire_stderr(mount->fdtables, tid, handle_kernel_ino(handle), mount->device) != ANSWER_YES)
+    if (!may_be ||
+        inquire_stream(mount->fdtables, tid, STDERR_FILENO, handle_kernel_ino(handle), mount->device) != ANSWER_YES)
         return;
     files_lock(mount);
     written_is_log(handle->descriptor);
@@ -202,31 +192,41 @@ static void write_in_place(struct handle *handle, fuse_req_t req, const struct f
     reply_written(req, code, bytes.len);
 }
 
-/* A mapped page is written where it belongs, whatever the descriptor's flags. */
+static void make_write(fuse_req_t req, struct handle *handle, const struct edit_request *request)
+{
+    struct edit edit = request->edit;
+    handle->voider = request->fi.writepage ? 0 : fuse_req_ctx(req)->pid;
+    if (edit.kind == EDIT_APPEND && handle_has_data(handle)) {
+        commit_append(handle, req, edit.data);
+        return;
+    }
+    if (edit.kind == EDIT_APPEND)
+        (void)handle_actor(handle, req, false, &edit.offset);
+    write_in_place(handle, req, &request->fi, edit.offset, edit.data);
+}
+
+/* A mapped page is written where it belongs, whatever the descriptor's flags. Its request never waits, because the
+ * threads that would continue the request may be waiting for the page. */
 void op_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset, struct fuse_file_info *fi)
 {
     const bool appends = (fi->flags & O_APPEND) && !fi->writepage;
-    uint64_t start = (uint64_t)offset;
+    struct edit_request request = {.fi = *fi,
+                                   .edit = {appends ? EDIT_APPEND : EDIT_PUT, (uint64_t)offset, {at, len}},
+                                   .step = fi->writepage ? EDIT_IS_READY : EDIT_NEEDS_CONTENT,
+                                   .make = make_write};
     if (fi->fh & GHOST_FH) {
         fuse_reply_write(req, len);
         return;
     }
-    struct handle *handle = handle_to_write(req, ino, fi, offset, !appends && !fi->writepage);
-    if (!handle)
-        return;
-    handle->voider = fi->writepage ? 0 : fuse_req_ctx(req)->pid;
-    if (commit_resumed(handle)) {
-        handle_unlock(handle);
-        fuse_reply_write(req, len);
-        return;
-    }
-    if (appends && handle_has_data(handle)) {
-        commit_append(handle, req, (struct bytes){at, len});
-        return;
-    }
-    if (appends)
-        (void)handle_actor(handle, req, false, &start);
-    write_in_place(handle, req, fi, start, (struct bytes){at, len});
+    files_wait_dropping(mount_of(req)->files, ino);
+    edit_request_run(req, &request);
+}
+
+static void make_copied_write(fuse_req_t req, struct handle *handle, const struct edit_request *request)
+{
+    const struct fuse_file_info fi = {.flags = handle_is_marked(handle, HANDOVER_SYNCS) ? O_DSYNC : 0};
+    handle->voider = 0;
+    write_in_place(handle, req, &fi, request->edit.offset, request->edit.data);
 }
 
 /* Without this handler the kernel would copy through its pages, which cannot show a reader's own version. */
@@ -246,14 +246,12 @@ void op_copy_file_range(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset, 
     }
     const int code = read_bytes(from, &visit, (uint64_t)from_offset, number_min(len, LIMIT_DATA_BYTES), false, &bytes);
     handle_unlock(from);
-    struct handle *to = code == ERR_OK && bytes.len ? handle_at(req, to_fi, to_offset) : NULL;
-    if (code != ERR_OK || !bytes.len) {
+    struct edit_request request = {
+        .fi = *to_fi, .edit = {EDIT_PUT, (uint64_t)to_offset, bytes}, .make = make_copied_write};
+    if (code != ERR_OK || !bytes.len)
         reply_written(req, code, 0);
-    } else if (to) {
-        to->voider = 0;
-        to_fi->flags = handle_is_marked(to, HANDOVER_SYNCS) ? O_DSYNC : 0;
-        write_in_place(to, req, to_fi, (uint64_t)to_offset, bytes);
-    }
+    else
+        edit_request_run(req, &request);
     free((void *)bytes.at);
 }
 
@@ -283,22 +281,32 @@ static int allocate_range(struct handle *handle, fuse_req_t req, int mode, uint6
                : ERR_OK;
 }
 
-void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi)
+static void make_allocation(fuse_req_t req, struct handle *handle, const struct edit_request *request)
 {
-    if (fi->fh & GHOST_FH || mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE)) {
-        reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_NOT_SUPPORTED);
-        return;
-    }
-    struct handle *handle = handle_to_write(req, ino, fi, offset, true);
-    if (!handle)
-        return;
     int code = fence_check(req);
     if (code == ERR_OK)
-        code = allocate_range(handle, req, mode, (uint64_t)offset, (uint64_t)offset + (uint64_t)len);
+        code = allocate_range(handle, req, request->mode, request->from, request->to);
     handle_unlock(handle);
     commits_run(mount_of(req));
     if (code != ERR_OK)
         reply_code(req, code);
     else
-        commit_through(call_new(req, call_reply_code), fi->fh);
+        commit_through(call_new(req, call_reply_code), request->fi.fh);
+}
+
+void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len, struct fuse_file_info *fi)
+{
+    const uint64_t end = (uint64_t)offset + (uint64_t)len;
+    struct edit_request request = {.fi = *fi,
+                                   .edit = {.kind = EDIT_GROW, .offset = mode & FALLOC_FL_KEEP_SIZE ? 0 : end},
+                                   .make = make_allocation,
+                                   .mode = mode,
+                                   .from = (uint64_t)offset,
+                                   .to = end};
+    if (fi->fh & GHOST_FH || mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE)) {
+        reply_code(req, fi->fh & GHOST_FH ? ERR_OK : ERR_NOT_SUPPORTED);
+        return;
+    }
+    files_wait_dropping(mount_of(req)->files, ino);
+    edit_request_run(req, &request);
 }

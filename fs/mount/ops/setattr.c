@@ -10,15 +10,16 @@
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
-#include "fs/mount/files/content.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/ops/commit/buffered_attr.h"
+#include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/by_path.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
@@ -165,19 +166,6 @@ static void finish_setattr(fuse_req_t req, const struct node_change *change, int
         reply_inode_code(req, code);
 }
 
-static int stage_size(fuse_req_t req, uint64_t fh, uint64_t size)
-{
-    struct handle *handle = handle_lock(mount_of(req), fh);
-    if (!handle)
-        return ERR_INVALID;
-    int code = fence_check(req);
-    if (code == ERR_OK)
-        code = handle_edit(handle, req, (struct edit){.kind = EDIT_TRUNCATE, .offset = size});
-    handle_unlock(handle);
-    commits_run(mount_of(req));
-    return code;
-}
-
 /* Submits the size, the attributes, or both, as one transaction. */
 static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
@@ -192,12 +180,31 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     buffered_attr_submit(req, ino, change);
 }
 
+struct parked_attr {
+    fuse_ino_t ino;
+    struct stat attr;
+    int to_set;
+    enum retry retry;
+};
+
+static void submit_after_closes(struct call *call)
+{
+    const struct parked_attr *parked = call->copy;
+    submit_attr(call->req, parked->ino, &parked->attr, parked->to_set, parked->retry);
+}
+
+/* The late birth of a new file would set its directory's time. */
 static void change_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr, int to_set, enum retry retry)
 {
     const struct op_set_attr set = attributes(znode_of(mount_of(req), ino), attr, to_set);
-    if (set.mask & ATTR_MTIME &&
-        !files_is_open(mount_of(req)->files, ino)) /* A late birth would set a directory's time. */
-        files_wait_closing(mount_of(req)->files, 0);
+    const bool follows_closes = set.mask & ATTR_MTIME && !files_is_open(mount_of(req)->files, ino);
+    struct call *call = follows_closes ? closing_call(req, 0, submit_after_closes) : NULL;
+    if (call) {
+        const struct parked_attr parked = {ino, *attr, to_set, retry};
+        call->copy = mem_copy(&parked, sizeof parked);
+        closing_await(call);
+        return;
+    }
     if (!(to_set & FUSE_SET_ATTR_SIZE) && buffered_attr_add(req, ino, &set))
         reply_attr_unchanged(req, ino);
     else
@@ -278,36 +285,61 @@ static void reply_resized(struct call *call, const struct result *result)
         reply_attr(call->req, call->fi.fh);
 }
 
-void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi)
+enum {
+    SETTABLE = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID | FUSE_SET_ATTR_SIZE | FUSE_SET_ATTR_ATIME |
+               FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW
+};
+
+static void check_and_change(fuse_req_t req, fuse_ino_t ino, struct stat attr, int to_set, enum retry retry)
 {
     struct mount *mount = mount_of(req);
-    uint64_t id = znode_of(mount, ino);
-    int changes = FUSE_SET_ATTR_MODE | FUSE_SET_ATTR_UID | FUSE_SET_ATTR_GID | FUSE_SET_ATTR_SIZE |
-                  FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW;
-    int code = ERR_OK;
-    const enum retry retry = retry_take(req, id);
-    bool through_handle = fi && (to_set & FUSE_SET_ATTR_SIZE);
-    files_wait_dropping(mount->files, ino);
-    if (through_handle) {
-        code = content_await(mount, ino);
-        code = code != ERR_OK ? code : stage_size(req, fi->fh, (uint64_t)attr->st_size);
-        to_set &= ~FUSE_SET_ATTR_SIZE;
-    }
-    if (control_is(ino) && code == ERR_OK && !through_handle) {
-        set_control(req, ino, attr, to_set);
-        return;
-    }
-    bool submits = (to_set & changes) && !control_is(ino);
-    if (code == ERR_OK && submits)
-        code = check(req, id, attr, to_set);
-    if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr->st_size))
+    const uint64_t id = znode_of(mount, ino);
+    int code = check(req, id, &attr, to_set);
+    if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr.st_size))
         code = ERR_TOO_BIG;
     if (code != ERR_OK)
         reply_code(req, code);
-    else if (submits)
-        change_attr(req, ino, attr, to_set, fi ? RETRY_CURRENT : retry);
-    else if (through_handle && mount->writes_through)
-        commit_through(call_opening(call_new(req, reply_resized), ino, fi), fi->fh);
+    else
+        change_attr(req, ino, &attr, to_set, retry);
+}
+
+static void make_resize(fuse_req_t req, struct handle *handle, const struct edit_request *request)
+{
+    struct mount *mount = mount_of(req);
+    const fuse_ino_t ino = request->attr.st_ino;
+    int code = fence_check(req);
+    if (code == ERR_OK)
+        code = handle_edit(handle, req, request->edit);
+    handle_unlock(handle);
+    commits_run(mount);
+    if (code != ERR_OK)
+        reply_code(req, code);
+    else if ((request->mode & SETTABLE) && !control_is(ino))
+        check_and_change(req, ino, request->attr, request->mode, RETRY_CURRENT);
+    else if (mount->writes_through)
+        commit_through(call_opening(call_new(req, reply_resized), ino, &request->fi), request->fi.fh);
     else
         reply_attr_unchanged(req, ino);
+}
+
+void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi)
+{
+    struct mount *mount = mount_of(req);
+    const enum retry retry = retry_take(req, znode_of(mount, ino));
+    files_wait_dropping(mount->files, ino);
+    if (fi && (to_set & FUSE_SET_ATTR_SIZE)) {
+        struct edit_request request = {.fi = *fi,
+                                       .edit = {.kind = EDIT_TRUNCATE, .offset = (uint64_t)attr->st_size},
+                                       .make = make_resize,
+                                       .mode = to_set & ~FUSE_SET_ATTR_SIZE,
+                                       .attr = *attr};
+        request.attr.st_ino = ino;
+        edit_request_run(req, &request);
+    } else if (control_is(ino)) {
+        set_control(req, ino, attr, to_set);
+    } else if (to_set & SETTABLE) {
+        check_and_change(req, ino, *attr, to_set, fi ? RETRY_CURRENT : retry);
+    } else {
+        reply_attr_unchanged(req, ino);
+    }
 }

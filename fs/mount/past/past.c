@@ -289,6 +289,8 @@ static void on_waiting_interrupted(fuse_req_t req, void *arg)
 {
     struct past_waiter *waiting = arg, **at = NULL;
     struct pasts *pasts = waiting->pasts;
+    if (!process_is_interrupted(fuse_req_ctx(req)->pid))
+        return;
     mutex_lock(&pasts->mutex);
     waiting->interrupted = true;
     for (size_t i = 0; i < LIMIT_PASTS && (!at || !*at); i++)

@@ -12,7 +12,6 @@
 
 enum {
     RECENT_CALLERS = 32,
-    THREAD_TRUST_MS = 1000, /* A thread's id is assumed not to be reused by another process within this time. */
 };
 
 struct recent_caller {

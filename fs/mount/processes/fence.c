@@ -165,6 +165,15 @@ bool fence_holds(struct mount *mount, pid_t tid, uint64_t claim)
     return is_covered && !is_free;
 }
 
+/* A process gives up its claims when it ends, so the end is looked at last. */
+bool fence_holds_writer(struct mount *mount, pid_t writer, pid_t opener, uint64_t written_ms)
+{
+    const bool holds = fence_holds(mount, writer, 0);
+    if (!writer || !fence_count(mount) || process_is_running(writer))
+        return holds;
+    return written_ms <= atomic_load(&mount->fence->grown_ms) && fence_holds(mount, opener, 0);
+}
+
 int fence_check_claim(fuse_req_t req, uint64_t claim)
 {
     return fence_holds(mount_of(req), fuse_req_ctx(req)->pid, claim) ? ERR_SESSION_EXPIRED : ERR_OK;

@@ -53,6 +53,10 @@ void fence_restore(struct mount *mount);
 /* Returns whether the process of thread `tid` is fenced. It is cheap as long as nobody is. `claim` is what the
  * call is a step to take, or 0. */
 bool fence_holds(struct mount *mount, pid_t tid, uint64_t claim);
+/* Returns whether the buffered writes of a process, which began at `written_ms` (clock.h), must not be committed. Each
+ * write was judged at its call, so this is about a fence that has come since. If the writer has ended, nothing shows to
+ * which job the writer belonged, and the process from which it got the descriptor stands for it. */
+bool fence_holds_writer(struct mount *mount, pid_t writer, pid_t opener, uint64_t written_ms);
 /* Returns SESSION_EXPIRED if the caller is fenced, else ERR_OK. */
 int fence_check(fuse_req_t req);
 int fence_check_claim(fuse_req_t req, uint64_t claim);

@@ -14,6 +14,7 @@
 #include "fs/mount/processes/record.h"
 #include "fs/mount/written/family.h"
 #include "proto/base/memory.h"
+#include "proto/os/clock.h"
 
 /* --- entries --- */
 
@@ -28,6 +29,7 @@ static void fence_append(struct mount *mount, struct fence *fence, struct fenced
     mutex_lock(&fence->lock);
     fence->list = mem_reserve(fence->list, &fence->capacity, fence->count + 1, sizeof *fence->list);
     fence->list[fence->count] = fenced;
+    atomic_store(&fence->grown_ms, clock_ms());
     atomic_store(&fence->count, fence->count + 1);
     fence_unlock(fence);
 }
@@ -221,26 +223,17 @@ static bool is_started_by(const struct snapshot *group, const struct member *mem
     return getsid(member->pid) == owner->pid || member->parent != owner->parent;
 }
 
-static bool is_running(pid_t pid)
-{
-    const int pidfd = process_open(pid);
-    const bool runs = pidfd >= 0 && !process_ended(pidfd);
-    if (pidfd >= 0)
-        close(pidfd);
-    return runs;
-}
-
 void fence_orphans(struct mount *mount, const struct job_leader *owner, uint64_t claim)
 {
     struct snapshot group = {0};
     size_t orphans = 0, others = 0;
-    if (!process_group_lives(owner->pid) || is_running(owner->pid))
+    if (!process_group_lives(owner->pid) || process_is_running(owner->pid))
         return;
     process_each(owner->pid, note_process, &group);
     const struct pid_range later = {owner->newest_pid, fdtables_newest_pid(mount->fdtables)};
     for (size_t i = 0; i < group.count; i++) {
         const struct member *member = &group.list[i];
-        if (!is_running(member->pid))
+        if (!process_is_running(member->pid))
             continue;
         const bool is_orphan =
             !is_us(member->pid) && pid_range_has(later, member->pid) && is_started_by(&group, member, owner);

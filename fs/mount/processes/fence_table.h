@@ -21,7 +21,8 @@ struct fence {
     _Atomic bool told;         /* the log has said that some callers are invisible */
     _Atomic uint64_t unseen;   /* the last loss that may fence invisible callers; 0: none */
     _Atomic uint64_t losses;
-    _Atomic size_t count; /* of the list, for a look without the lock */
+    _Atomic uint64_t grown_ms; /* When the last entry was added (clock.h). */
+    _Atomic size_t count;      /* of the list, for a look without the lock */
     struct mutex lock;
     struct fenced *list;
     size_t capacity;

@@ -23,7 +23,6 @@
 enum {
     IDLE = 64,       /* idle processes that are remembered, as most will hold something again */
     DEATHS = 64,     /* taken in at once */
-    RETRY_MS = 50,   /* before what could not be removed is tried again */
     SWEEP_MS = 1000, /* between checks for fenced processes that have died */
 };
 
@@ -428,7 +427,7 @@ static void *watch(void *arg)
     if (holders->inherits)
         owners_restore(holders->mount);
     while (!atomic_load(&holders->stopping)) {
-        int wait_ms = owners_retry(holders->mount) ? RETRY_MS : fence_sweep(holders->mount) ? SWEEP_MS : -1;
+        int wait_ms = owners_retry(holders->mount) ? OWNER_RETRY_MS : fence_sweep(holders->mount) ? SWEEP_MS : -1;
         int deaths = epoll_wait(holders->epoll, events, DEATHS, wait_ms);
         for (int i = 0; i < deaths; i++) {
             if (events[i].data.u64)

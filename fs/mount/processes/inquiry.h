@@ -70,9 +70,9 @@ enum answer inquire_heir(struct fdtables *tables, pid_t tid, const struct sought
 /* May any process have got the file from the opener, also through a socket? Unknown: the RELEASE commits a file that
  * has no writes yet. `tid` is 0 unless it is a thread of the opener. */
 enum answer inquire_shared(struct fdtables *tables, pid_t tid, const struct sought_file *file);
-/* Does the thread's standard error write to the inode? Unknown: no, because the kill of such a thread is not
- * recognised either. */
-enum answer inquire_stderr(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t device);
+/* Does the thread's standard output or error, which `fd` says, write to the inode? Unknown: no, because the kill of
+ * such a thread is not recognised either. */
+enum answer inquire_stream(struct fdtables *tables, pid_t tid, int fd, uint64_t ino, dev_t device);
 
 /* Is the thread's descriptor read-only? It sets *position to the descriptor's offset. Unknown: fstat(2) shows the
  * newest version. */
@@ -92,6 +92,11 @@ size_t inquire_readers(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t d
 enum answer inquire_by_path(pid_t tid);
 /* Does the call fail if a LOOKUP gets ESTALE, as mkdir(2) does? Unknown: no LOOKUP gets that error. */
 enum answer inquire_fails_if_stale(pid_t tid);
+/* Is the call a rename(2)? Unknown: no, so the same rename can succeed on two hosts. */
+enum answer inquire_renames(pid_t tid);
+/* Does the call only read attributes, so that no watch can follow from it? Unknown: a directory that is not cached
+ * cannot be looked at without a replica. */
+enum answer inquire_reads_attributes(pid_t tid);
 /* Does the call create the name that it looks up? Unknown: yes, so that each use of a template makes a new node. */
 enum answer inquire_creates(pid_t tid);
 /* Does the call follow a path without locking a directory? Unknown: it waits only briefly for overdue names. */

@@ -164,6 +164,12 @@ enum answer inquire_fails_if_stale(pid_t tid)
     return read_native_call(tid, &call) ? answer_if(makes_name(&call)) : ANSWER_UNKNOWN;
 }
 
+enum answer inquire_renames(pid_t tid)
+{
+    struct system_call call;
+    return read_native_call(tid, &call) ? answer_if(renames(&call)) : ANSWER_UNKNOWN;
+}
+
 enum answer inquire_creates(pid_t tid)
 {
     struct system_call call;
@@ -173,7 +179,7 @@ enum answer inquire_creates(pid_t tid)
     return answer_if(makes_name(&call) || renames(&call) || (flags >= 0 && (flags & O_CREAT)));
 }
 
-static bool only_looks(const struct system_call *call)
+static bool reads_attributes(const struct system_call *call)
 {
     switch (call->number) {
 #ifdef SYS_access
@@ -191,12 +197,25 @@ static bool only_looks(const struct system_call *call)
     case SYS_readlinkat:
     case SYS_getxattr:
     case SYS_lgetxattr:
-    case SYS_chdir:
-    case SYS_inotify_add_watch:
+    case SYS_listxattr:
+    case SYS_llistxattr:
+    case SYS_statfs:
         return true;
     default:
-        return open_flags_of(call) >= 0 && !(open_flags_of(call) & O_CREAT);
+        return false;
     }
+}
+
+static bool only_looks(const struct system_call *call)
+{
+    return reads_attributes(call) || call->number == SYS_chdir || call->number == SYS_inotify_add_watch ||
+           (open_flags_of(call) >= 0 && !(open_flags_of(call) & O_CREAT));
+}
+
+enum answer inquire_reads_attributes(pid_t tid)
+{
+    struct system_call call;
+    return read_native_call(tid, &call) ? answer_if(reads_attributes(&call)) : ANSWER_UNKNOWN;
 }
 
 enum answer inquire_only_looks(pid_t tid)

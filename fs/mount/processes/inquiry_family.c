@@ -12,7 +12,6 @@
 
 enum {
     RECENT_THREADS = 256,
-    PARENT_TRUST_MS = 100, /* A thread's id is assumed not to be reused within this time. */
 };
 
 struct parentage {
@@ -30,7 +29,7 @@ static struct parentage parentage_of(pid_t tid, uint64_t now_ms)
     mutex_lock(&lock);
     struct parentage found = *slot;
     mutex_unlock(&lock);
-    if (found.tid == tid && now_ms < found.read_ms + PARENT_TRUST_MS)
+    if (found.tid == tid && now_ms < found.read_ms + THREAD_TRUST_MS)
         return found;
     if (!process_read(tid, &process))
         return (struct parentage){0};

@@ -210,19 +210,18 @@ enum answer inquire_holds(struct fdtables *tables, pid_t pid, pid_t tid, struct 
     return end_reading(reading, search.answer);
 }
 
-enum answer inquire_stderr(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t device)
+enum answer inquire_stream(struct fdtables *tables, pid_t tid, int fd, uint64_t ino, dev_t device)
 {
     struct fdinfo info;
     if (!unseen_can_show(tid))
         return ANSWER_UNKNOWN;
     const struct reading reading = begin_reading(tables, tid);
-    if (!fdtable_info(reading.table, STDERR_FILENO, &info) || info.ino != ino) {
+    if (!fdtable_info(reading.table, fd, &info) || info.ino != ino) {
         const bool is_refused = fdtable_take_refusal(reading.table) && fdtable_phase(reading.table) != PROCESS_ENDS;
         return end_reading(reading, is_refused ? ANSWER_UNKNOWN : ANSWER_NO);
     }
-    return end_reading(reading,
-                       writes_to(reading.table, STDERR_FILENO, &(struct sought_file){.ino = ino, .device = device},
-                                 fdtable_phase(reading.table) == PROCESS_RUNS));
+    return end_reading(reading, writes_to(reading.table, fd, &(struct sought_file){.ino = ino, .device = device},
+                                          fdtable_phase(reading.table) == PROCESS_RUNS));
 }
 
 /* --- readers' descriptors --- */

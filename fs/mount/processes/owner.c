@@ -17,8 +17,6 @@
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
-enum { RETRY_MS = 50 };
-
 /* A znode that a process owns or has made. */
 struct owned {
     uint64_t id;
@@ -230,7 +228,7 @@ static void put_back(struct owners *owners, const struct removal *removal, bool 
         owned->in_flight = false;
         owned->alone = owned->alone || alone;
     }
-    owners->retry_ms = clock_ms() + (alone ? 0 : RETRY_MS);
+    owners->retry_ms = clock_ms() + (alone ? 0 : OWNER_RETRY_MS);
 }
 
 /* Removed nodes were forgotten when the tree changed, except for those that were out of sight. */

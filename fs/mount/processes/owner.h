@@ -20,6 +20,8 @@
 #include "fs/mount/base/mount.h"
 #include "fs/mount/base/token.h"
 
+enum { OWNER_RETRY_MS = 50 }; /* The pause before a removal that has failed is tried again. */
+
 struct owners;
 struct owners *owners_new(struct handover *handover);
 void owners_free(struct owners *owners);

@@ -135,31 +135,34 @@ bool process_is_capable(pid_t tid, int capability, uid_t uid, gid_t gid)
     return has && is_mapped(tid, "uid_map", uid) && is_mapped(tid, "gid_map", gid);
 }
 
-static bool has_signal(const char *status, const char *name, int number)
+#define SIGNAL_BIT(number) (UINT64_C(1) << ((number)-1))
+
+static uint64_t signal_set(const char *status, const char *name)
 {
-    const char *at = strstr(status, name);
-    return at && (strtoull(at + strlen(name), NULL, 16) >> (number - 1) & 1);
+    const char *at = status ? strstr(status, name) : NULL;
+    return at ? strtoull(at + strlen(name), NULL, 16) : 0;
 }
 
-/* The kernel turns a fatal signal into a pending SIGKILL, unless the signal makes a core dump. */
-bool process_survives(pid_t tid)
-{
-    char *text = read_proc_file(tid, "status");
-    const bool survives = text && !has_signal(text, "\nSigPnd:", SIGKILL);
-    free(text);
-    return survives;
-}
-
+/* The kernel turns a fatal signal into SIGKILL, unless the signal makes a core dump or another one is pending. */
 bool process_is_interrupted(pid_t tid)
 {
-    static const int numbers[] = {SIGKILL, SIGINT, SIGQUIT};
+    const uint64_t harmless = SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGCONT) | SIGNAL_BIT(SIGURG) | SIGNAL_BIT(SIGWINCH) |
+                              SIGNAL_BIT(SIGSTOP) | SIGNAL_BIT(SIGTSTP) | SIGNAL_BIT(SIGTTIN) | SIGNAL_BIT(SIGTTOU);
     char *text = read_proc_file(tid, "status");
-    bool is_interrupted = false;
-    for (size_t i = 0; text && i < sizeof numbers / sizeof *numbers; i++)
-        is_interrupted |= (has_signal(text, "\nSigPnd:", numbers[i]) || has_signal(text, "\nShdPnd:", numbers[i])) &&
-                          !has_signal(text, "\nSigBlk:", numbers[i]);
+    const uint64_t pending = signal_set(text, "\nSigPnd:") | signal_set(text, "\nShdPnd:");
+    const uint64_t unnoticed = signal_set(text, "\nSigBlk:") | signal_set(text, "\nSigIgn:");
+    const uint64_t handled = signal_set(text, "\nSigCgt:") & ~(SIGNAL_BIT(SIGINT) | SIGNAL_BIT(SIGQUIT));
     free(text);
-    return is_interrupted;
+    return pending & ~(harmless | unnoticed | handled);
+}
+
+bool process_is_running(pid_t pid)
+{
+    const int pidfd = process_open(pid);
+    const bool runs = pidfd >= 0 && !process_ended(pidfd);
+    if (pidfd >= 0)
+        close(pidfd);
+    return runs;
 }
 
 /* Calls `visit` for each supplementary group of a thread until it returns true. Returns whether it did. */

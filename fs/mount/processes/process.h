@@ -13,6 +13,7 @@
 #include "proto/base/limits.h"
 
 enum {
+    THREAD_TRUST_MS = 100,   /* A thread's id is assumed not to be reused within this time. */
     PROCESS_NAMESPACES = 33, /* nested pid namespaces: the kernel's limit is 32 below the first */
     PROCESS_ANCESTORS = 4096 /* The most ancestors that are visited, in case the chain keeps changing. */
 };
@@ -46,8 +47,8 @@ size_t process_file(pid_t pid, const char *name, char *to, size_t cap);
 /* Writes a process's command name, for display, without a NUL. Returns its length. */
 size_t process_command(pid_t pid, char to[LIMIT_COMMAND_BYTES]);
 
-/* Returns whether the thread exists and has no fatal signal pending. */
-bool process_survives(pid_t tid);
+/* Returns whether the process exists, and is no zombie. */
+bool process_is_running(pid_t pid);
 /* Returns whether the thread has a fatal signal, SIGINT or SIGQUIT pending. Returns false if /proc does not say. */
 bool process_is_interrupted(pid_t tid);
 

@@ -25,8 +25,7 @@
 enum {
     DEFERRED_MAX = 16384, /* More waiting requests fail with ETIMEDOUT. */
     RETRYING_MAX = 1024,  /* A thread retries at once, so only the most recent ones are kept. */
-    KILL_CHECK_MS = 100,
-    REQUEST_STATX = 52, /* Linux 6.6 added this request; Debian 12's headers are older. */
+    REQUEST_STATX = 52,   /* Linux 6.6 added this request; Debian 12's headers are older. */
 };
 
 struct deferred {
@@ -91,8 +90,9 @@ static void note_interrupt(struct early *early, const struct fuse_interrupt_in *
         deferred->interrupted |= deferred->request->unique == interrupt->unique;
 }
 
-/* Only a fatal signal ends the wait, because programs do not expect EINTR from stat or open. The kernel reports just
- * the first signal, so a thread that got one is checked repeatedly. Returns whether such a thread still waits. */
+/* Only a fatal signal or Ctrl-C ends the wait, because programs do not expect EINTR from stat or open. This wait has no
+ * limit, so any signal ends it for a thread that /proc hides. The kernel reports just the first signal, so a thread
+ * that got one is checked repeatedly. Returns whether such a thread still waits. */
 static bool release_killed(struct early *early)
 {
     struct deferred *deferred, *next;
@@ -101,7 +101,8 @@ static bool release_killed(struct early *early)
     {
         if (!deferred->interrupted)
             continue;
-        if (!process_survives((pid_t)deferred->request->pid)) {
+        const pid_t tid = (pid_t)deferred->request->pid;
+        if (!process_of(tid) || process_is_interrupted(tid)) {
             send_error(early, deferred->request, EINTR);
             drop_deferred(early, deferred);
         } else {
@@ -217,7 +218,7 @@ static void *run_early(void *arg)
     size_t cap = FUSE_MIN_READ_BUFFER;
     struct fuse_in_header *buffer = mem_alloc(cap);
     for (bool serves = true; serves;) {
-        poll(fds, 2, release_killed(early) ? KILL_CHECK_MS : -1);
+        poll(fds, 2, release_killed(early) ? (int)SIGNAL_POLL_MS : -1);
         if (fds[0].revents)
             break;
         const ssize_t got = resume_receive(early->device, buffer, cap, early->mount);

@@ -12,6 +12,7 @@
 #include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/route.h"
+#include "fs/mount/ops/alias.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
@@ -34,9 +35,9 @@ static bool is_previous_ghost(const struct mount *mount, pid_t tid)
     return false;
 }
 
-static void refuse_call(int fd, const struct fuse_in_header *in)
+void refuse_call(int fd, uint64_t unique, int error)
 {
-    struct fuse_out_header out = {.len = sizeof out, .error = -EINTR, .unique = in->unique};
+    struct fuse_out_header out = {.len = sizeof out, .error = -error, .unique = unique};
     if (write(fd, &out, sizeof out) < 0 && errno != ENOENT)
         log_line("cannot answer the kernel: %s", strerror(errno));
 }
@@ -77,6 +78,15 @@ static void translate(const struct mount *mount, struct fuse_in_header *in, size
         *linked = inode_of(mount, id);
 }
 
+static void resolve_aliases(struct fuse_in_header *in, size_t len)
+{
+    uint64_t *to_parent = (uint64_t *)(in + 1);
+    if (in->opcode != FUSE_FORGET)
+        in->nodeid = alias_resolve(in->nodeid);
+    if ((in->opcode == FUSE_RENAME || in->opcode == FUSE_RENAME2) && len >= sizeof *in + sizeof *to_parent)
+        *to_parent = alias_resolve(*to_parent);
+}
+
 /* Notes the symlinks that a thread reads (route.h). A call that opens a directory or closes a file shows that the path
  * which they were on has ended without a change. With consistency=open, the handler of OPENDIR checks them itself. */
 static void follow_links(const struct mount *mount, const struct fuse_in_header *in)
@@ -98,11 +108,12 @@ ssize_t resume_receive(int fd, void *at, size_t len, void *arg)
         if (got < (ssize_t)sizeof *in)
             return got;
         if (is_previous_ghost(mount, (pid_t)in->pid)) {
-            refuse_call(fd, in);
+            refuse_call(fd, in->unique, EINTR);
             continue;
         }
         if (in->opcode == FUSE_INIT)
             keep_init(mount->handover, at, (size_t)got);
+        resolve_aliases(in, (size_t)got);
         translate(mount, in, (size_t)got);
         forget_opened(mount, in);
         follow_links(mount, in);

@@ -15,5 +15,7 @@ int resume_init(struct mount *mount);   /* replays the first worker's INIT: ERR_
 /* Asks the kernel to resend the calls that the previous worker had taken. Call it before this worker takes any. If the
  * file system has been unmounted, that shows soon enough. */
 void resume_resend(struct mount *mount);
+/* Answers a request with an errno, past libfuse. The request may have ended. */
+void refuse_call(int fd, uint64_t unique, int error);
 
 #endif

@@ -32,6 +32,7 @@
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/handle.h"
+#include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/files/writeback.h"
@@ -51,6 +52,7 @@
 #include "fs/mount/processes/record.h"
 #include "fs/mount/session/attach.h"
 #include "fs/mount/session/first_tree.h"
+#include "fs/mount/session/interrupts.h"
 #include "fs/mount/session/resend.h"
 #include "fs/mount/session/serving.h"
 #include "fs/mount/versions/version_settle.h"
@@ -95,17 +97,20 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
 static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
 {
     struct serving *serving = userdata;
+    const struct fuse_in_header *in = at;
+    thread_serves_kernel();
     ssize_t got = (ssize_t)early_take(serving->early, at, len);
     if (!got) {
         readers_await(&serving->readers, fd);
         got = resume_receive(fd, at, len, userdata);
     }
-    if (got >= (ssize_t)sizeof(struct fuse_in_header))
-        readers_received(&serving->readers, ((const struct fuse_in_header *)at)->pid);
-    if (got > 0) {
-        calls_count(serving->mount.calls, at, (size_t)got);
-        pages_note_request(serving->mount.pages, at, (size_t)got);
-    }
+    if (got < (ssize_t)sizeof *in)
+        return got;
+    readers_received(&serving->readers, in->pid);
+    calls_count(serving->mount.calls, at, (size_t)got);
+    pages_note_request(serving->mount.pages, at, (size_t)got);
+    if (in->opcode == FUSE_INTERRUPT)
+        interrupts_repeat(&serving->mount, in->unique);
     return got;
 }
 
@@ -288,7 +293,8 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .pages = pages_new(),
         .unused = unused_new(),
         .read_ahead = read_ahead_new(),
-        .files = files_new(options->commit_ms),
+        .files = files_new(mount, options->commit_ms),
+        .losses = losses_new(),
         .routes = routes_new(),
         .lost_names = options->close_to_open ? lost_names_new() : NULL,
         .origins = origins_new(),
@@ -421,6 +427,7 @@ void mount_stop(struct mount *mount)
     writeback_free(mount->writeback);
     closes_free(mount->closes);
     files_free(mount->files);
+    losses_free(mount->losses);
     origins_free(mount->origins);
     orphans_free(mount->orphans);
     routes_free(mount->routes);

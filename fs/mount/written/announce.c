@@ -1,6 +1,7 @@
 /* Commits the writes that must precede an unlock, a change of names or a change of attributes. */
 #include <utlist.h>
 
+#include "fs/mount/written/pass.h"
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
 
@@ -91,24 +92,12 @@ static bool must_precede(const struct pending_version *version, const struct ann
     return true;
 }
 
-/* The first content of an empty file is a rewrite too: `slow-command >new` has published its file by then, or has
- * sent the commit that does so. */
-static uint64_t grace_until_ms(const struct pending_version *version)
-{
-    if (pending_is_whole(version))
-        return version->emptied_ms + REWRITE_GRACE_MS;
-    const struct written_file *file = version->file;
-    const bool fills =
-        (file->committed.state == FILE_NAMED || version != file->versions) && !data_size(file->committed.data);
-    return fills ? version->written_ms + REWRITE_GRACE_MS : 0;
-}
-
 /* Another process's rewrite gets a moment to finish, and a killed writer's RELEASE gets time to arrive. */
 static void precede(struct written *written, struct pending_version *version, const struct family *family,
                     struct waiter *waiter)
 {
     const bool is_own = is_written_by(version, family);
-    uint64_t due_ms = is_own ? 0 : grace_until_ms(version);
+    uint64_t due_ms = is_own ? 0 : pass_announceable_ms(version);
     if (pending_is_doomed(version))
         due_ms = written->now_ms + REWRITE_WAIT_MS;
     if (pending_is_sealed(version) || due_ms <= written->now_ms)

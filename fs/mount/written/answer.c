@@ -108,7 +108,7 @@ static void put_off(struct written *written, struct written_file *file, int code
         if (version->writer_count)
             timer_set(written, &version->timer);
         else
-            pending_end(written, version, code);
+            pending_discard(written, version, code);
     }
 }
 
@@ -141,20 +141,11 @@ static void refuse_append(struct written *written, struct pending_version *versi
     requeue(written, version);
 }
 
-static bool is_unheard(const struct pending_version *version)
-{
-    for (size_t i = 0; i < version->waiter_count; i++)
-        if (!version->waiters[i].is_bystander)
-            return false;
-    return version->writer_count;
-}
-
-struct commit_end written_answered(struct written *written, struct pending_version *version, int code)
+void *written_answered(struct written *written, struct pending_version *version, int code)
 {
     struct written_file *file = version->file;
     const enum file_state state = file->committed.state;
     assert(version->state == PENDING_SENT && !version->send_prev);
-    const struct commit_end end = {file->owner, is_unheard(version)};
     if (code == ERR_OK || code == ERR_BASE_CHANGED)
         truncations_place(version);
     if (code == ERR_NO_NODE && state == FILE_LOST)
@@ -168,7 +159,7 @@ struct commit_end written_answered(struct written *written, struct pending_versi
     } else if (is_outage(code) && version->session == written->session) {
         requeue(written, version);
         put_off(written, file, code);
-        return end;
+        return file->owner;
     } else if (code == ERR_BASE_CHANGED && version->session == written->session) {
         version->misses++;
         requeue(written, version);
@@ -179,5 +170,5 @@ struct commit_end written_answered(struct written *written, struct pending_versi
     }
     timers_catch_up(written, file);
     pending_send_next(written, file);
-    return end;
+    return file->owner;
 }

@@ -3,6 +3,7 @@
 
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 #include "proto/base/number.h"
 
 static void show_version(const struct pending_version *version, struct node_stat *stat)
@@ -69,7 +70,7 @@ int written_fstat(struct written *written, struct descriptor *descriptor, struct
     if (reader_must_wait(written, descriptor, visit))
         return ERR_BUSY;
     if (keeps && at_end)
-        bookmark->progress = PROGRESS_TOLD;
+        progress_enter(descriptor, PROGRESS_TOLD);
     return ERR_OK;
 }
 

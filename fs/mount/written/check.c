@@ -51,6 +51,25 @@ static void check_kept(const struct descriptor *descriptor)
     assert(!descriptor->old == !(descriptor->behind_prev && descriptor->kept));
 }
 
+static void check_pass(const struct pass *pass)
+{
+    assert(pass->state == PASS_NONE || (pass->state == PASS_TRUNCATED) == !pass->end); /* 12 */
+    assert(pass->truncated_ms || pass->state == PASS_NONE || pass->state == PASS_OVERWRITES);
+}
+
+static void check_states(const struct descriptor *descriptor)
+{
+    const struct bookmark *bookmark = descriptor->bookmark;
+    if (descriptor_is_reader(descriptor)) /* 10 */
+        assert(bookmark->pass.state == PASS_NONE && bookmark->rewrite == REWRITE_NONE);
+    else
+        assert(bookmark->progress == PROGRESS_UNREAD);
+    assert(bookmark->progress != PROGRESS_UNREAD || descriptor->scan == SCAN_NONE); /* 11 */
+    assert((bookmark->loss == LOSS_NONE) == !descriptor->error);
+    check_pass(&bookmark->pass);
+    assert(bookmark->keeps_writes || !bookmark->has_committed); /* 13 */
+}
+
 static void check_descriptors(const struct written_file *file)
 {
     const struct descriptor *descriptor;
@@ -59,6 +78,7 @@ static void check_descriptors(const struct written_file *file)
     {
         assert(descriptor->file == file);
         check_kept(descriptor);
+        check_states(descriptor);
         assert(descriptor->bookmark->dirty == pending_is_dirty(descriptor)); /* 6 */
         writers += descriptor->writes;
         behind += descriptor->behind_prev != NULL;
@@ -92,6 +112,7 @@ void written_check(const struct written *written)
     DL_FOREACH2(written->behind, descriptor, behind_next)
     {
         check_kept(descriptor);
+        check_states(descriptor);
     }
     DL_FOREACH2(written->unreported, descriptor, unreported_next)
     {

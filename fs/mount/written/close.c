@@ -7,6 +7,7 @@
 
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
+#include "fs/mount/written/states.h"
 #include "proto/base/memory.h"
 
 enum { LOG_CHECKS = 16 }; /* A shell may redirect standard error after its first writes. */
@@ -34,7 +35,7 @@ bool written_may_be_log(struct descriptor *descriptor, int32_t thread)
 
 void written_is_log(struct descriptor *descriptor)
 {
-    descriptor->bookmark->keeps_writes = true;
+    descriptor->bookmark->keeps_writes = descriptor->bookmark->is_stream = true;
 }
 
 /* If the job of `job >log 2>&1` is killed before its first write, the only sign of the second redirection is a second
@@ -62,7 +63,7 @@ static bool survives_kill(const struct written *written, const struct descriptor
     if (!buffer)
         return descriptor->bookmark->keeps_writes;
     for (unsigned i = 0; i < buffer->author_count && !WRITTEN_BUG(KILL_DROPS_ALL); i++)
-        if (written->is_reaped(written->arg, buffer->authors[i]))
+        if (written->hooks.is_reaped(written->hooks.arg, buffer->authors[i]))
             return true;
     return pending_outlives_kills(buffer) || is_silent_log(descriptor, killed);
 }
@@ -106,8 +107,9 @@ static void ask_the_rest(const struct written *written, const struct descriptor 
     const struct pending_version *buffer = pending_of(descriptor);
     if ((flush->unlocks && written->versions) || (buffer && pending_has_author(buffer, family_process(&flush->family))))
         (void)answer_to(flush, ASK_KILLED);
-    if (verdict == CLOSE_GOES_ON && descriptor->writes && !descriptor->log_checks)
-        (void)answer_to(flush, ASK_STDERR);
+    if (verdict == CLOSE_GOES_ON && descriptor->writes && !descriptor->log_checks &&
+        answer_to(flush, ASK_STDERR) == ANSWER_NO && buffer)
+        (void)answer_to(flush, ASK_STDOUT);
     if ((flush->unlocks || flush->is_locked) && written_has_foreign(written, NULL, &flush->family))
         (void)answer_to(flush, ASK_FAMILY);
 }
@@ -131,11 +133,12 @@ static void note_close(struct descriptor *descriptor, const struct flush *flush,
     descriptor->log_checks += flush->answers[ASK_STDERR] != ANSWER_UNASKED;
     if (flush->answers[ASK_STDERR] == ANSWER_YES)
         written_is_log(descriptor);
+    descriptor->bookmark->is_stream |= flush->answers[ASK_STDOUT] == ANSWER_YES;
     if (flush->answers[ASK_KILLED] == ANSWER_YES)
         note_kill(descriptor, closer);
     if (verdict == CLOSE_GOES_ON && descriptor->writes)
         return;
-    descriptor->bookmark->user = verdict == CLOSE_FINISHES ? USED_BY_NOBODY : USED_BY_HEIRS;
+    user_enter(descriptor, verdict == CLOSE_FINISHES ? USED_BY_NOBODY : USED_BY_HEIRS);
     if (verdict != CLOSE_ABANDONS)
         descriptor->killed = 0;
     else if (!descriptor->killed || descriptor->killed != descriptor->opener)
@@ -146,7 +149,7 @@ static void finish_rewrite(struct descriptor *descriptor)
 {
     if (descriptor->bookmark->rewrite != REWRITE_WRITES || descriptor->error)
         return;
-    descriptor->bookmark->rewrite = REWRITE_NONE;
+    rewrite_enter(descriptor, REWRITE_NONE);
     rewrites_overtake(descriptor->file, descriptor->opener);
 }
 
@@ -159,6 +162,7 @@ enum question written_flush(struct written *written, struct descriptor *descript
     if (flush->open_question != ASK_NOTHING)
         return flush->open_question;
     note_close(descriptor, flush, verdict);
+    visits_wake(written, descriptor->file);
     /* The RELEASE that gives up a flock names no process, and the last one to close may have ended by then. */
     free(descriptor->closer);
     descriptor->closer = flush->is_locked && written->versions ? mem_copy(&flush->family, sizeof flush->family) : NULL;

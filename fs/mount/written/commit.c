@@ -1,7 +1,9 @@
 /* Decides when versions are committed, and follows their commits. */
 #include <assert.h>
+#include <string.h>
 #include <utlist.h>
 
+#include "fs/mount/written/pass.h"
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
 #include "proto/base/number.h"
@@ -91,25 +93,40 @@ void written_session(struct written *written, uint64_t session)
 }
 
 /* A file has at most one sealed version on account of its timers, however long a commit takes. */
+static bool may_be_timed(const struct pending_version *buffer)
+{
+    return !pending_is_sealed(buffer->file->versions) && buffer->file->committed.state != FILE_TEXT;
+}
+
+/* Seals a buffer with data if its time has come, and otherwise sets its timer to that time. */
+static void seal_when_due(struct written *written, struct pending_version *buffer)
+{
+    if (!buffer->waiter_count && !may_be_timed(buffer))
+        return;
+    const uint64_t due_ms = buffer->waiter_count ? pass_announceable_ms(buffer) : pass_due_ms(written, buffer);
+    if (due_ms <= written->now_ms)
+        pending_seal(written, buffer);
+    else if (due_ms < buffer->timer.due_ms)
+        timer_set_at(written, &buffer->timer, due_ms);
+}
+
 static void serve_timer(struct written *written, struct written_timer *timer)
 {
     struct pending_version *version = timer->version;
-    if (!version) {
+    if (!version)
         written_confirm(written, timer->descriptor, NULL);
-        return;
-    }
-    const enum file_state state = version->file->committed.state;
-    const bool waits_for_content = version->state == PENDING_EMPTY && state != FILE_UNBORN;
-    if (pending_is_sealed(version) || version->waiter_count ||
-        !(pending_is_sealed(version->file->versions) || waits_for_content || state == FILE_TEXT))
+    else if (version->state == PENDING_WRITTEN)
+        seal_when_due(written, version);
+    else if (pending_is_sealed(version) || (may_be_timed(version) && version->file->committed.state == FILE_UNBORN))
         pending_seal(written, version);
 }
 
+/* A killed writer's buffer waits for its RELEASE until the timer rings. */
 void timers_catch_up(struct written *written, struct written_file *file)
 {
     struct pending_version *buffer = pending_buffer(file);
-    if (buffer && buffer->state == PENDING_WRITTEN && buffer->written_ms + written->interval_ms <= written->now_ms)
-        serve_timer(written, &buffer->timer);
+    if (buffer && buffer->state == PENDING_WRITTEN && !pending_is_doomed(buffer))
+        seal_when_due(written, buffer);
 }
 
 void written_tick(struct written *written, bool reachable)
@@ -161,6 +178,18 @@ static void choose_base(const struct pending_version *version, struct written_co
         commit->base_zxid = base->mzxid;
 }
 
+static void list_writers(const struct pending_version *version, struct written_commit *commit)
+{
+    const uint32_t last = version->author.pid;
+    memcpy(commit->writers, version->authors, sizeof version->authors);
+    commit->writer_count = version->author_count;
+    if (version->emptier && !pending_has_author(version, version->emptier))
+        commit->writers[commit->writer_count++] = version->emptier;
+    if (last && !pending_has_author(version, (int32_t)last))
+        commit->writers[commit->writer_count++] = last == AUTHOR_PID_UNKNOWN ? 0 : (int32_t)last;
+    commit->written_ms = version->written_ms ? version->written_ms : version->emptied_ms;
+}
+
 bool written_next_commit(struct written *written, struct written_commit *commit)
 {
     struct pending_version *version = written->to_send;
@@ -189,6 +218,7 @@ bool written_next_commit(struct written *written, struct written_commit *commit)
                                 .clears_set_id = version->clears_set_id};
     stage_copy(&version->stage, &commit->stage);
     choose_base(version, commit);
+    list_writers(version, commit);
     return true;
 }
 

@@ -7,12 +7,11 @@
 #include "fs/mount/written/reader.h"
 #include "proto/base/memory.h"
 
-struct written *written_new(uint32_t interval_ms, bool (*is_reaped)(void *arg, int32_t pid), void *arg)
+struct written *written_new(uint32_t interval_ms, struct written_hooks hooks)
 {
     struct written *written = mem_new(sizeof *written);
     written->interval_ms = interval_ms;
-    written->is_reaped = is_reaped;
-    written->arg = arg;
+    written->hooks = hooks;
     return written;
 }
 
@@ -110,7 +109,7 @@ void written_free_file(struct written *written, struct written_file *file)
 {
     assert(!file->descriptors && !file->writers && !file->behind && !file->visits);
     while (file->versions)
-        pending_end(written, file->versions, ERR_SESSION_EXPIRED);
+        pending_discard(written, file->versions, ERR_SESSION_EXPIRED);
     data_unref(file->committed.data);
     free(file);
 }
@@ -221,7 +220,7 @@ struct descriptor *written_restore(struct written *written, struct written_file 
     if (descriptor_is_reader(descriptor))
         restore_reader(written, descriptor);
     if (bookmark->dirty || (bookmark->creates && !bookmark->unclosed && !session_lives))
-        descriptor_break(written, descriptor, ERR_SESSION_EXPIRED);
+        descriptor_lose_worker(written, descriptor);
     if (bookmark->creates && file->committed.state == FILE_UNBORN)
         begin_creation(written, descriptor, (struct author){0});
     else if (file->committed.state == FILE_NAMED)

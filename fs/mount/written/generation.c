@@ -4,6 +4,7 @@
 
 #include "fs/mount/written/plant.h"
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 
 /* --- contents --- */
 
@@ -54,9 +55,9 @@ static void enter_generation(struct written *written, struct descriptor *reader,
 {
     struct bookmark *bookmark = reader->bookmark;
     reader->generation = sight.generation;
-    reader->scan = SCAN_NONE;
+    scan_enter(reader, SCAN_NONE);
     reader->changed_by = bookmark->replaced_by = 0;
-    bookmark->progress = bookmark->progress == PROGRESS_UNREAD ? PROGRESS_UNREAD : PROGRESS_INSIDE;
+    progress_enter(reader, bookmark->progress == PROGRESS_UNREAD ? PROGRESS_UNREAD : PROGRESS_INSIDE);
     bookmark->rewrites = sight.generation == reader->file->generation ? reader->file->committed.rewrites : UINT32_MAX;
     kept_set(written, reader, sight.data, sight.mtime_ns);
 }
@@ -68,7 +69,7 @@ void reader_show(struct written *written, struct descriptor *reader, struct sigh
     if (reader->generation != sight.generation) {
         enter_generation(written, reader, sight);
     } else if (reader->scan == SCAN_FOLLOWS && !content_same_start(reader->kept, sight.data, bookmark->read_to)) {
-        reader->scan = SCAN_KEEPS;
+        scan_enter(reader, SCAN_KEEPS);
         kept_freeze(written, reader);
     } else {
         kept_set(written, reader, sight.data, sight.mtime_ns);
@@ -88,7 +89,7 @@ void reader_end_scan(struct written *written, struct descriptor *reader)
 {
     if (reader->scan == SCAN_KEEPS)
         kept_set(written, reader, reader->kept, reader->kept_mtime_ns);
-    reader->scan = SCAN_NONE;
+    scan_enter(reader, SCAN_NONE);
 }
 
 /* --- all readers of a file --- */
@@ -102,7 +103,7 @@ void generation_end(struct written *written, struct written_file *file, struct s
             continue;
         if (!reader->behind_prev && reader->bookmark->size)
             reader_show(written, reader, last);
-        reader->scan = SCAN_NONE;
+        scan_enter(reader, SCAN_NONE);
         if (reader->bookmark->size && !WRITTEN_BUG(READER_FOLLOWS))
             kept_freeze(written, reader);
         else
@@ -163,7 +164,8 @@ void readers_follow_change(struct written *written, struct written_file *file, c
             reader_end_scan(written, reader);
         if (place == family->count || !reader_is_older(reader))
             continue;
-        if (!place || (earlier && earlier != family->pids[place - 1] && written->is_reaped(written->arg, earlier)))
+        if (!place ||
+            (earlier && earlier != family->pids[place - 1] && written->hooks.is_reaped(written->hooks.arg, earlier)))
             reader_move_on(written, reader);
         else
             reader->bookmark->replaced_by = family->pids[place - 1];

@@ -5,6 +5,7 @@
 #include <utlist.h>
 
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 
@@ -84,7 +85,7 @@ static void lose_oldest(struct written *written)
         data_unref(reader->kept);
         reader->kept = NULL;
         reader->generation = 0;
-        reader->scan = SCAN_NONE;
+        scan_enter(reader, SCAN_NONE);
     }
 }
 

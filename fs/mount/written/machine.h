@@ -30,7 +30,16 @@
  * 6. A descriptor's bookmark says `dirty` exactly if it has an error, or a version has changes made through it.
  * 7. A reader that is not behind reads the generation of its file, or of one of the file's versions.
  * 8. written.bytes is the sum over all versions, and written.old_bytes is within LIMIT_OLD_BYTES.
- * 9. Only a whole version is a bare truncation, and only a SENT one has lapsed. */
+ * 9. Only a whole version is a bare truncation, and only a SENT one has lapsed.
+ * 10. A descriptor has the states of its kind, and the first value of each other state (states.h):
+ *
+ *       kind      progress, scan   rewrite, pass   user, loss
+ *       reader    any              first           any
+ *       writer    first            any             any
+ *
+ * 11. A reader that has never read has no scan. A descriptor has a loss exactly if it has an error.
+ * 12. A pass has an end exactly if it has written, and only a pass that began with a truncation is TRUNCATED or FILLS.
+ * 13. A descriptor that has committed keeps its writes after a kill. */
 #ifndef PACT_WRITTEN_MACHINE_H
 #define PACT_WRITTEN_MACHINE_H
 
@@ -171,8 +180,7 @@ struct locker {
 
 struct written {
     uint32_t interval_ms;
-    bool (*is_reaped)(void *arg, int32_t pid);
-    void *arg;
+    struct written_hooks hooks;
     uint64_t now_ms;
     uint64_t session;
     uint64_t bytes, old_bytes;

@@ -5,6 +5,7 @@
 #include <utlist.h>
 
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 #include "proto/base/memory.h"
 
 /* --- timers --- */
@@ -116,7 +117,7 @@ struct pending_version *pending_of(const struct descriptor *descriptor)
 }
 
 /* The next worker can create a file again, and an unborn file is empty without a truncation. */
-static bool has_changes(const struct pending_version *version)
+bool pending_has_changes(const struct pending_version *version)
 {
     return version->written_ms || version->attr.mask || (version->stage.open && version->changes);
 }
@@ -127,7 +128,7 @@ bool pending_is_dirty(const struct descriptor *descriptor)
     DL_FOREACH(descriptor->file->versions, version)
     {
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): pending_end unlinks a version before it frees that version. */
-        if (has_changes(version) && pending_has_writer(version, descriptor))
+        if (pending_has_changes(version) && pending_has_writer(version, descriptor))
             return true;
     }
     return descriptor->error;
@@ -214,7 +215,8 @@ void pending_end_truncation(struct pending_version *version)
 {
     data_unref(version->truncation.removed);
     data_unref(version->truncation.spared);
-    version->truncation = (struct truncation_place){0};
+    version->truncation.removed = version->truncation.spared = NULL;
+    truncation_enter(version, TRUNCATION_NONE);
 }
 
 void pending_clear(struct written *written, struct pending_version *version)
@@ -260,8 +262,9 @@ void pending_seal(struct written *written, struct pending_version *version)
         pending_enter(written, version, PENDING_QUEUED);
         pending_place(version, version->file);
         /* Once a part is committed, dropping the rest would protect no whole version. */
-        for (size_t i = 0; i < version->writer_count; i++)
-            version->writers[i]->bookmark->keeps_writes |= version->written_ms && version->writers[i]->writer;
+        for (size_t i = 0; i < version->writer_count && version->written_ms; i++)
+            if (version->writers[i]->writer)
+                version->writers[i]->bookmark->keeps_writes = version->writers[i]->bookmark->has_committed = true;
     }
     pending_send_next(written, version->file);
 }
@@ -336,7 +339,7 @@ void pending_leave(struct written *written, struct descriptor *descriptor)
         if (version->subject == descriptor)
             version->subject = NULL;
         if (!kept && !pending_is_sealed(version))
-            pending_end(written, version, ERR_OK);
+            pending_discard(written, version, descriptor->killed ? LOSS_BY_KILL : ERR_SESSION_EXPIRED);
     }
     descriptor->bookmark->dirty = pending_is_dirty(descriptor);
     timer_cancel(written, &descriptor->timer);
@@ -347,51 +350,4 @@ void descriptor_end_creating(struct written *written, struct descriptor *descrip
     if (descriptor->creator_prev)
         DL_DELETE2(written->creators, descriptor, creator_prev, creator_next);
     descriptor->creator_prev = NULL;
-}
-
-void descriptor_break(struct written *written, struct descriptor *descriptor, int code)
-{
-    assert(code != ERR_OK);
-    if (descriptor->error)
-        return;
-    descriptor->error = code;
-    descriptor->bookmark->dirty = true;
-    timer_cancel(written, &descriptor->timer);
-    DL_APPEND2(written->unreported, descriptor, unreported_prev, unreported_next);
-}
-
-/* Returns a version that could still be sent although a writer has an error, and sets *code to that error. */
-static struct pending_version *find_broken(const struct written_file *file, int *code)
-{
-    struct pending_version *version;
-    DL_FOREACH(file->versions, version)
-    {
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): pending_end unlinks a version before it frees that version. */
-        for (size_t i = 0; i < version->writer_count && version->state != PENDING_SENT; i++)
-            if ((*code = version->writers[i]->error))
-                return version;
-    }
-    return NULL;
-}
-
-static void lose(struct written *written, struct pending_version *version, int code)
-{
-    for (size_t i = 0; i < version->writer_count; i++)
-        descriptor_break(written, version->writers[i], code);
-    pending_end(written, version, code);
-}
-
-/* If a later version of the same descriptor were committed, the file would have a gap where the lost writes belong. */
-void pending_fail_broken(struct written *written, const struct written_file *file)
-{
-    int code;
-    for (struct pending_version *version; (version = find_broken(file, &code));)
-        lose(written, version, code);
-}
-
-void pending_fail(struct written *written, struct pending_version *version, int code)
-{
-    const struct written_file *file = version->file;
-    lose(written, version, code);
-    pending_fail_broken(written, file);
 }

@@ -21,6 +21,8 @@ bool pending_is_doomed(const struct pending_version *version);
 bool pending_is_alone(const struct pending_version *version, const struct descriptor *descriptor);
 /* Returns the file's buffer if the descriptor has a part in it, or else NULL. */
 struct pending_version *pending_of(const struct descriptor *descriptor);
+/* Returns whether anything is lost if the version is not committed. */
+bool pending_has_changes(const struct pending_version *version);
 /* Returns whether changes that were made through the descriptor are in a version, or were lost. */
 bool pending_is_dirty(const struct descriptor *descriptor);
 
@@ -52,14 +54,8 @@ bool is_outage(int code);
 void waiter_answer(struct written *written, struct waiter *waiter, int code);
 /* Lets the version's waiters go on, with this result. */
 void pending_answer(struct written *written, struct pending_version *version, int code);
-/* Answers the version's waiters and frees it. */
+/* Answers the waiters of a version that is committed or has no changes, and frees the version. */
 void pending_end(struct written *written, struct pending_version *version, int code);
-/* Ends a version whose changes are lost. Its writers get the error, and lose their other versions too. */
-void pending_fail(struct written *written, struct pending_version *version, int code);
-/* Fails the file's versions that are not SENT and have a writer with an error. */
-void pending_fail_broken(struct written *written, const struct written_file *file);
-/* Gives a descriptor its error, unless it has one. */
-void descriptor_break(struct written *written, struct descriptor *descriptor, int code);
 /* Takes a descriptor out of written.creators, if it is there. */
 void descriptor_end_creating(struct written *written, struct descriptor *descriptor);
 
@@ -69,11 +65,24 @@ void timer_cancel(struct written *written, struct written_timer *timer);
 /* Makes the calls that wait for the file look again. */
 void visits_wake(struct written *written, const struct written_file *file);
 
-/* Seals a buffer whose interval ended while another commit of the file was under way. It is in commit.c. */
+/* Seals a buffer that was only waiting for another commit, or for the end of a pass. It is in commit.c. */
 void timers_catch_up(struct written *written, struct written_file *file);
 /* Returns the buffer if another process than the family's may be halfway through writing over the file from its
  * start, or else NULL. It is in wait.c. */
 const struct pending_version *pending_overwrite(const struct written_file *file, const struct family *family);
+
+/* --- losses: loss.c --- */
+
+/* Ends a version without a commit. No other function does that. `cause` is as in struct written_loss. */
+void pending_discard(struct written *written, struct pending_version *version, int cause);
+/* Discards a version. Its writers lose their other versions too. */
+void pending_fail(struct written *written, struct pending_version *version, int code);
+/* Fails the file's versions that are not SENT and have a writer with an error. */
+void pending_fail_broken(struct written *written, const struct written_file *file);
+/* Gives a descriptor its error, unless it has one. */
+void descriptor_break(struct written *written, struct descriptor *descriptor, int code);
+/* Does so for a restored descriptor whose changes have ended with the previous worker. */
+void descriptor_lose_worker(struct written *written, struct descriptor *descriptor);
 
 /* --- bare truncations: truncation.c --- */
 

@@ -10,6 +10,8 @@ enum written_bug {
     WRITTEN_BUG_WRITER_MISSES_BUFFER,  /* 1: a writable descriptor does not see another process's buffered writes */
     WRITTEN_BUG_GROWTH_TRUNCATES,      /* 1: fallocate sets the size, whatever other hosts have written */
     WRITTEN_BUG_CLOSE_NOT_AWAITED,     /* 2: a close or fsync returns before its commit */
+    WRITTEN_BUG_TIMER_TEARS,           /* 2: the timer does not wait for a rewrite that is under way */
+    WRITTEN_BUG_ANNOUNCEMENT_TEARS,    /* 3: an announcement does not wait for another process's rewrite */
     WRITTEN_BUG_ONLY_NAMED_FILE,       /* 3: an announcement commits only the files that it names */
     WRITTEN_BUG_ONLY_OWN_BUFFERS,      /* 3: an announcement commits only the writes of the caller's family */
     WRITTEN_BUG_ATTR_FIRST,            /* 4: a change of attributes does not wait for the file's versions */

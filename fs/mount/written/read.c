@@ -1,9 +1,11 @@
 /* Decides which content a descriptor reads. */
 #include <utlist.h>
 
+#include "fs/mount/written/pass.h"
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 #include "proto/base/number.h"
 
 /* --- locks. Processes that share a slot move each other on, because a lost update is worse than a mix. --- */
@@ -74,7 +76,7 @@ static bool heir_has_acted(const struct written *written, const struct descripto
 static bool must_move_on(const struct written *written, const struct descriptor *reader, const struct family *family)
 {
     const int32_t child = reader->bookmark->replaced_by;
-    if (child && (family_has(family, child) || written->is_reaped(written->arg, child)))
+    if (child && (family_has(family, child) || written->hooks.is_reaped(written->hooks.arg, child)))
         return true;
     if (reader->bookmark->progress == PROGRESS_UNREAD && reader_has_named(written, reader, family))
         return true;
@@ -144,7 +146,7 @@ static struct data *read_newest(struct descriptor *descriptor, const struct fami
     if (is_foreign && !pending_is_whole(buffer) && file->committed.state != FILE_UNBORN)
         buffer->is_spared = true;
     if (descriptor->bookmark->rewrite == REWRITE_OVERTAKEN)
-        descriptor->bookmark->rewrite = REWRITE_NONE;
+        rewrite_enter(descriptor, REWRITE_NONE);
     if (WRITTEN_BUG(WRITER_MISSES_BUFFER) && is_foreign && descriptor->writes)
         return data_ref(file->committed.data);
     return data_ref(generation_newest(file).data);
@@ -155,10 +157,11 @@ static void keep_before_overwrite(struct written *written, struct descriptor *re
 {
     const struct pending_version *buffer = pending_overwrite(reader->file, family);
     if (!buffer || buffer->stage.ranges[0].end >= data_size(buffer->base) ||
-        buffer->written_ms + written->interval_ms <= written->now_ms)
+        pass_due_ms(written, buffer) <= written->now_ms ||
+        (buffer->writers[0]->bookmark->has_committed && pass_readable_ms(buffer) <= written->now_ms))
         return;
     kept_set(written, reader, buffer->base, reader->file->committed.mtime_ns);
-    reader->scan = SCAN_KEEPS;
+    scan_enter(reader, SCAN_KEEPS);
     kept_freeze(written, reader);
 }
 
@@ -183,11 +186,11 @@ static void note_read(const struct written *written, struct descriptor *reader, 
     bookmark->read_from = (uint32_t)number_min(offset, bookmark->size);
     bookmark->read_to = (uint32_t)number_min(offset + len, bookmark->size);
     bookmark->has_read_start |= !offset;
-    bookmark->progress = offset >= bookmark->size         ? PROGRESS_PAST_END
-                         : offset + len >= bookmark->size ? PROGRESS_AT_END
-                                                          : PROGRESS_INSIDE;
+    progress_enter(reader, offset >= bookmark->size         ? PROGRESS_PAST_END
+                           : offset + len >= bookmark->size ? PROGRESS_AT_END
+                                                            : PROGRESS_INSIDE);
     if (!offset && !reader->behind_prev)
-        reader->scan = SCAN_FOLLOWS;
+        scan_enter(reader, SCAN_FOLLOWS);
     reader->read_at = written->counter;
 }
 
@@ -224,7 +227,7 @@ static int fill_for_reader(struct written *written, struct descriptor *reader, c
     }
     reader_show(written, reader, generation_newest(reader->file));
     reader->read_at = written->counter;
-    bookmark->progress = bookmark->progress == PROGRESS_UNREAD ? PROGRESS_INSIDE : bookmark->progress;
+    progress_enter(reader, bookmark->progress == PROGRESS_UNREAD ? PROGRESS_INSIDE : bookmark->progress);
     return ERR_OK;
 }
 

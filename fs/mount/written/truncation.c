@@ -8,13 +8,17 @@
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 #include "proto/base/memory.h"
 
 void truncation_begin(struct pending_version *version, enum truncation_state state, int64_t wall_ns)
 {
     pending_end_truncation(version);
-    if (!WRITTEN_BUG(TRUNCATION_COMES_LAST))
-        version->truncation = (struct truncation_place){state, data_ref(version->file->committed.data), wall_ns, NULL};
+    if (WRITTEN_BUG(TRUNCATION_COMES_LAST))
+        return;
+    truncation_enter(version, state);
+    version->truncation.removed = data_ref(version->file->committed.data);
+    version->truncation.wall_ns = wall_ns;
 }
 
 void rewrites_overtake(struct written_file *file, int32_t opener)
@@ -23,7 +27,7 @@ void rewrites_overtake(struct written_file *file, int32_t opener)
     DL_FOREACH((file->writers ? file->descriptors : NULL), descriptor)
     {
         if (descriptor->bookmark->rewrite == REWRITE_SILENT && (!opener || descriptor->opener != opener))
-            descriptor->bookmark->rewrite = REWRITE_OVERTAKEN;
+            rewrite_enter(descriptor, REWRITE_OVERTAKEN);
     }
 }
 
@@ -34,7 +38,8 @@ void rewrites_overtake(struct written_file *file, int32_t opener)
 static void lapse(struct written *written, struct pending_version *version)
 {
     for (size_t i = 0; i < version->writer_count && data_size(version->truncation.removed); i++)
-        version->writers[i]->bookmark->rewrite = REWRITE_OVERTAKEN;
+        if (version->writers[i]->writes)
+            rewrite_enter(version->writers[i], REWRITE_OVERTAKEN);
     pending_clear(written, version);
     version->mtime_ns = version->ctime_ns = 0;
     version->by_open = false;
@@ -111,9 +116,9 @@ static void follow_commit(struct pending_version *version, const struct data *be
     if (!is_first || (place->state == TRUNCATION_UNPLACED && now->wall_ns <= place->wall_ns))
         truncation_begin(version, place->state, place->wall_ns);
     else if (!replaced && data_size(place->removed))
-        place->state = spare_commit(place, before, now);
+        truncation_enter(version, spare_commit(place, before, now));
     else
-        place->state = TRUNCATION_LAPSED;
+        truncation_enter(version, TRUNCATION_LAPSED);
 }
 
 /* A first write may replace a rewrite, but not what has been appended to that rewrite. */
@@ -123,7 +128,7 @@ static void spare_appends(struct written_file *file, const struct data *before)
     DL_FOREACH((file->writers ? file->descriptors : NULL), descriptor)
     {
         if (descriptor->bookmark->rewrite == REWRITE_OVERTAKEN && is_appended(before, file->committed.data))
-            descriptor->bookmark->rewrite = REWRITE_SILENT;
+            rewrite_enter(descriptor, REWRITE_SILENT);
     }
 }
 
@@ -152,7 +157,7 @@ void truncations_place(const struct pending_version *answered)
     DL_FOREACH(answered->file->versions, version)
     {
         if (version->truncation.state == TRUNCATION_UNPLACED && version->generation <= answered->sent_at)
-            version->truncation.state = TRUNCATION_PLACED;
+            truncation_enter(version, TRUNCATION_PLACED);
     }
 }
 

@@ -5,18 +5,12 @@
 #include <assert.h>
 #include <utlist.h>
 
+#include "fs/mount/written/pass.h"
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
 #include "proto/base/number.h"
 
 /* --- how long a call waits. Each function returns a time, which may be over, or 0. --- */
-
-/* A writer that rewrites the file through one open descriptor gets a full second for each rewrite. */
-static uint64_t whole_until_ms(const struct pending_version *buffer)
-{
-    const bool adds = !buffer->stage.truncated && buffer->writers[0]->bookmark->keeps_writes;
-    return adds ? 0 : buffer->written_ms + REWRITE_WAIT_MS;
-}
 
 /* Commits other families' earlier writes once their first second is over. */
 static uint64_t commits_until_ms(struct written *written, struct written_file *file, const struct visit *visit)
@@ -30,23 +24,20 @@ static uint64_t commits_until_ms(struct written *written, struct written_file *f
         if (version->mapped || !version->written_ms || (visit->began_ms && version->written_ms > visit->began_ms) ||
             pending_is_owned(version, &visit->family))
             continue;
-        if (!pending_is_sealed(version) && whole_until_ms(version) <= written->now_ms)
+        if (!pending_is_sealed(version) && pass_readable_ms(version) <= written->now_ms)
             pending_seal(written, version);
-        until_ms = pending_is_sealed(version) ? UINT64_MAX : whole_until_ms(version);
+        until_ms = pending_is_sealed(version) ? UINT64_MAX : pass_readable_ms(version);
     }
     return until_ms;
 }
 
-/* A descriptor that has committed before is taken to be done once its writes have covered the old content. */
 const struct pending_version *pending_overwrite(const struct written_file *file, const struct family *family)
 {
     const struct pending_version *buffer = pending_buffer(file);
     if (!buffer || file->committed.state != FILE_NAMED || pending_is_whole(buffer) || buffer->mapped ||
         buffer->stage.count != 1 || buffer->stage.ranges[0].offset || !data_size(buffer->base))
         return NULL;
-    const bool is_done =
-        buffer->writers[0]->bookmark->keeps_writes && buffer->stage.ranges[0].end >= data_size(buffer->stage.view);
-    return is_done || pending_is_owned(buffer, family) ? NULL : buffer;
+    return pending_is_owned(buffer, family) ? NULL : buffer;
 }
 
 /* If O_TRUNC waited for a lock's holder, `flock -n 9 9>file` would succeed after that holder instead of failing. */
@@ -58,6 +49,19 @@ static bool stops_truncation(const struct pending_version *buffer, const struct 
     if (buffer->emptier && buffer->emptier == family_process(&visit->family))
         return buffer->thread != visit->thread;
     return !pending_is_around(buffer, &visit->family);
+}
+
+/* A program does not close its standard output when it has printed all. A second `flock -n lock job >log` must find the
+ * lock taken, and must not wait for the end of the first job. */
+static uint64_t streams_silent_ms(const struct pending_version *buffer)
+{
+    uint64_t silent_ms = 0;
+    for (size_t i = 0; i < buffer->writer_count; i++) {
+        const struct bookmark *bookmark = buffer->writers[i]->bookmark;
+        silent_ms =
+            number_max(silent_ms, bookmark->is_stream ? bookmark->pass.edited_ms + REWRITE_GRACE_MS : UINT64_MAX);
+    }
+    return silent_ms;
 }
 
 /* The truncation of an empty file, such as a lock file, has nothing to hide yet. */
@@ -76,12 +80,12 @@ static uint64_t wait_until_ms(struct written *written, struct written_file *file
         return 0;
     if (visit->kind == VISIT_OPENS)
         return commits_until_ms(written, file, visit);
-    if (!buffer || buffer->mapped || WRITTEN_BUG(NOBODY_WAITS))
+    if (!buffer || buffer->mapped || visit->kind == VISIT_RESTARTS || WRITTEN_BUG(NOBODY_WAITS))
         return 0;
     bool stops = visit->kind == VISIT_SCANS && pending_overwrite(file, &visit->family);
     if (empties ? buffer->emptied_ms : pending_is_whole(buffer))
         stops = empties ? stops_truncation(buffer, visit) : stops_look(buffer, visit);
-    return stops ? (buffer->written_ms ? buffer->written_ms : buffer->emptied_ms) + REWRITE_WAIT_MS : 0;
+    return stops ? number_min(pass_readable_ms(buffer), empties ? streams_silent_ms(buffer) : UINT64_MAX) : 0;
 }
 
 /* --- the queue --- */
@@ -94,6 +98,11 @@ bool written_must_wait(struct written *written, struct written_file *file, const
     if (visit->kind == VISIT_EMPTIES && !visit->began_ms && file->visits)
         return true;
     return file->versions && wait_until_ms(written, file, visit) > written->now_ms;
+}
+
+bool written_must_give_way(struct written *written, struct descriptor *descriptor, struct edit edit)
+{
+    return pass_finish_before(written, descriptor, edit) && descriptor->file->visits;
 }
 
 /* A call that has to wait again keeps its place. */
@@ -111,11 +120,11 @@ void written_queue(struct written *written, struct written_file *file, struct vi
     visits_wake(written, file);
 }
 
-void written_recall(struct written *written, struct visit *visit, uint32_t within_ms)
+void written_recall(struct written *written, struct visit *visit)
 {
     if (!visit->file)
         return;
-    visit->leaves_ms = number_min(visit->leaves_ms, written->now_ms + within_ms);
+    visit->leaves_ms = written->now_ms;
     visits_wake(written, visit->file);
 }
 

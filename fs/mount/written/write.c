@@ -1,10 +1,12 @@
-/* The inputs that change a file's content or attributes, and those that report the loss of such changes. */
+/* The inputs that change a file's content or attributes. */
 #include <assert.h>
 #include <utlist.h>
 
+#include "fs/mount/written/pass.h"
 #include "fs/mount/written/pending.h"
 #include "fs/mount/written/plant.h"
 #include "fs/mount/written/reader.h"
+#include "fs/mount/written/states.h"
 
 uint64_t written_size(struct descriptor *descriptor)
 {
@@ -20,9 +22,9 @@ static void tell_descriptors(struct written *written, struct written_file *file,
     struct descriptor *descriptor;
     DL_FOREACH(file->descriptors, descriptor)
     {
-        enum rewrite *rewrite = &descriptor->bookmark->rewrite;
-        if (*rewrite == REWRITE_SILENT || *rewrite == REWRITE_OVERTAKEN)
-            *rewrite = family_has(family, descriptor->opener) ? REWRITE_NONE : REWRITE_SILENT;
+        const enum rewrite rewrite = descriptor->bookmark->rewrite;
+        if (rewrite == REWRITE_SILENT || rewrite == REWRITE_OVERTAKEN)
+            rewrite_enter(descriptor, family_has(family, descriptor->opener) ? REWRITE_NONE : REWRITE_SILENT);
     }
     readers_follow_change(written, file, family);
 }
@@ -38,9 +40,9 @@ static void note_writer(struct written *written, struct descriptor *descriptor, 
     descriptor->writer = actor->family.count ? actor->family.pids[0] : descriptor->writer ? descriptor->writer : -1;
     descriptor->killed = 0;
     if (bookmark->rewrite != REWRITE_NONE)
-        bookmark->rewrite = REWRITE_WRITES;
+        rewrite_enter(descriptor, REWRITE_WRITES);
     if (bookmark->user == USED_BY_NOBODY)
-        bookmark->user = USED_BY_HEIRS;
+        user_enter(descriptor, USED_BY_HEIRS);
     tell_descriptors(written, descriptor->file, &actor->family);
 }
 
@@ -81,6 +83,18 @@ static void note_written(struct written *written, struct descriptor *descriptor,
         pending_enter(written, buffer, PENDING_WRITTEN);
         pending_mark(buffer);
     }
+    timers_catch_up(written, descriptor->file);
+}
+
+/* The bookmark tells the next worker what was lost with this one. */
+static void edit_buffer(struct written *written, struct descriptor *descriptor, const struct actor *actor,
+                        struct edit edit)
+{
+    struct pending_version *buffer = pending_of(descriptor);
+    pending_edit(written, buffer, edit);
+    pass_follow(written, descriptor, edit);
+    descriptor->bookmark->author = actor->author;
+    descriptor->bookmark->buffered = (uint32_t)buffer->stage.bytes;
 }
 
 /* Returns the file's buffer, with the descriptor as a writer and with a current base. */
@@ -116,7 +130,7 @@ static struct pending_version *empty_buffer(struct written *written, struct desc
         generation_end(written, buffer->file, generation_newest(buffer->file));
     buffer->generation = ++written->counter;
     buffer->emptied_ms = written->now_ms;
-    pending_edit(written, buffer, (struct edit){.kind = EDIT_TRUNCATE});
+    edit_buffer(written, descriptor, actor, (struct edit){.kind = EDIT_TRUNCATE});
     truncation_begin(buffer, state, actor->wall_ns);
     return buffer;
 }
@@ -143,7 +157,7 @@ void written_empty(struct written *written, struct descriptor *descriptor, const
     }
     pending_mark(buffer);
     tell_descriptors(written, buffer->file, &actor->family);
-    descriptor->bookmark->rewrite = REWRITE_SILENT;
+    rewrite_enter(descriptor, REWRITE_SILENT);
     descriptor->bookmark->emptied_ms = written->now_ms;
 }
 
@@ -165,10 +179,11 @@ static int change_content(struct written *written, struct descriptor *descriptor
     if (buffer && buffer->stage.count == STAGE_RANGES && !pending_is_whole(buffer) &&
         buffer->file->committed.state == FILE_NAMED)
         pending_seal(written, buffer);
+    (void)pass_finish_before(written, descriptor, edit);
     empty_if_overtaken(written, descriptor, actor);
     buffer = join_buffer(written, descriptor, actor);
     pending_end_truncation(buffer);
-    pending_edit(written, buffer, edit);
+    edit_buffer(written, descriptor, actor, edit);
     note_written(written, descriptor, actor);
     return ERR_OK;
 }
@@ -181,8 +196,10 @@ int written_write(struct written *written, struct descriptor *descriptor, const 
 
 int written_resize(struct written *written, struct descriptor *descriptor, const struct actor *actor, uint64_t size)
 {
+    const struct edit edit = {.kind = EDIT_TRUNCATE, .offset = size};
     if (size)
-        return change_content(written, descriptor, actor, (struct edit){.kind = EDIT_TRUNCATE, .offset = size});
+        return change_content(written, descriptor, actor, edit);
+    (void)pass_finish_before(written, descriptor, edit);
     (void)empty_buffer(written, descriptor, actor, TRUNCATION_UNPLACED);
     note_written(written, descriptor, actor);
     return ERR_OK;
@@ -221,7 +238,7 @@ void written_refused(struct written *written, struct descriptor *descriptor, int
     if (!version || !(pending_is_whole(version) || version->file->committed.state == FILE_UNBORN))
         return;
     pending_fail(written, version, code);
-    (void)written_report(written, descriptor);
+    (void)written_report_by_write(written, descriptor);
 }
 
 /* --- attributes --- */
@@ -264,22 +281,4 @@ void written_attr_sent(struct written_file *file, const struct actor *actor, con
         if (set->mask & ATTR_MODE)
             version->clears_set_id = false;
     }
-}
-
-/* --- losses --- */
-
-int written_report(struct written *written, struct descriptor *descriptor)
-{
-    if (descriptor->unreported_prev) {
-        DL_DELETE2(written->unreported, descriptor, unreported_prev, unreported_next);
-        descriptor->unreported_prev = NULL;
-    }
-    return descriptor->error;
-}
-
-void written_recovered(struct written *written, struct descriptor *descriptor)
-{
-    (void)written_report(written, descriptor);
-    descriptor->error = ERR_OK;
-    descriptor->bookmark->dirty = pending_is_dirty(descriptor);
 }

@@ -76,8 +76,27 @@ uint32_t written_without_set_id(uint32_t mode);
 
 /* --- the machine, its files and their descriptors: file.c --- */
 
-/* `is_reaped` says whether a process has ended and its parent has waited for it. It must not block. */
-struct written *written_new(uint32_t interval_ms, bool (*is_reaped)(void *arg, int32_t pid), void *arg);
+enum {
+    LOSS_BY_KILL = -1,  /* All its writers were killed. */
+    LOSS_BY_CRASH = -2, /* The previous worker has died, perhaps with the commit in flight. */
+};
+
+/* A version that ends without a commit. */
+struct written_loss {
+    void *file;           /* The file's owner. */
+    struct author author; /* The last writer. */
+    uint64_t bytes;
+    int cause; /* An error, LOSS_BY_KILL or LOSS_BY_CRASH. */
+};
+
+/* The machine calls these during an input. They must neither block nor give another input. */
+struct written_hooks {
+    bool (*is_reaped)(void *arg, int32_t pid); /* Has the process ended, and has its parent waited for it? */
+    void (*lost)(void *arg, const struct written_loss *loss); /* It may be NULL. */
+    void *arg;
+};
+
+struct written *written_new(uint32_t interval_ms, struct written_hooks hooks);
 void written_free(struct written *written); /* It must have no files. */
 /* Sets the time of the following inputs. It is monotonic, and never 0. */
 void written_set_time(struct written *written, uint64_t now_ms);
@@ -162,10 +181,11 @@ bool written_change_needs_family(const struct descriptor *descriptor, const stru
 /* --- calls that wait for another process's rewrite: wait.c --- */
 
 enum visit_kind {
-    VISIT_OPENS,   /* An open for reading, which waits for the commit of the writes that came before it. */
-    VISIT_LOOKS,   /* A call that would see the newest version. */
-    VISIT_SCANS,   /* A pass from offset 0, which also waits for a process that writes over the file. */
-    VISIT_EMPTIES, /* An open with O_TRUNC. */
+    VISIT_OPENS,    /* An open for reading, which waits for the commit of the writes that came before it. */
+    VISIT_LOOKS,    /* A call that would see the newest version. */
+    VISIT_SCANS,    /* A pass from offset 0, which also waits for a process that writes over the file. */
+    VISIT_EMPTIES,  /* An open with O_TRUNC. */
+    VISIT_RESTARTS, /* An edit that only lets the earlier visits go first. */
 };
 
 /* Zero-initialise it, and set the first four fields. */
@@ -181,10 +201,13 @@ struct visit {
 };
 /* Returns whether the call has to wait. The input that the call stands for must follow without any other between. */
 bool written_must_wait(struct written *written, struct written_file *file, const struct visit *visit);
+/* Call this before an edit. Returns true if the edit ends a rewrite for which calls may be waiting. The edit must then
+ * wait in the queue, as VISIT_RESTARTS. */
+bool written_must_give_way(struct written *written, struct descriptor *descriptor, struct edit edit);
 /* Borrows the visit until written_next_visit returns it. The caller then tries the call again. */
 void written_queue(struct written *written, struct written_file *file, struct visit *visit);
-/* Makes written_next_visit return the visit within so many milliseconds, if the visit is queued. */
-void written_recall(struct written *written, struct visit *visit, uint32_t within_ms);
+/* Makes written_next_visit return the visit now, if the visit is queued. */
+void written_recall(struct written *written, struct visit *visit);
 /* Returns the first visit that need not wait any more, or NULL. With `all`, no visit has to wait. */
 struct visit *written_next_visit(struct written *written, bool all);
 /* Tells that a lock is requested through the descriptor. */
@@ -216,8 +239,16 @@ bool written_set_attr(struct written_file *file, const struct actor *actor, cons
 /* Tells that a change of mode or owner is sent ahead of the file's versions, which must not undo it. */
 void written_attr_sent(struct written_file *file, const struct actor *actor, const struct op_set_attr *set);
 
-/* Returns the descriptor's error, which counts as reported from then on. */
+/* --- losses: loss.c --- */
+
+/* Returns the descriptor's error. The announcements of its family no longer fail from then on. */
 int written_report(struct written *written, struct descriptor *descriptor);
+/* Does the same for a write, whose failure also spares the file's next fsync. */
+int written_report_by_write(struct written *written, struct descriptor *descriptor);
+/* Returns the descriptor's error, or else a loss of any descriptor of the file that no write or fsync has reported. */
+int written_report_by_fsync(struct descriptor *descriptor);
+/* Returns such a loss of this descriptor, or ERR_OK. The caller has to report the loss at the file's next fsync. */
+int written_take_untold(struct descriptor *descriptor);
 /* Clears the error of a restored descriptor, because the previous worker's commit turns out to have succeeded. */
 void written_recovered(struct written *written, struct descriptor *descriptor);
 
@@ -232,6 +263,7 @@ enum question {
     ASK_HEIR_HOLDS,   /* Does a process that the closing thread has started since the open? */
     ASK_SHARED,       /* May any other process have got the descriptor from the opener? */
     ASK_STDERR,       /* Is the file the closer's standard error? */
+    ASK_STDOUT,       /* Is the file the closer's standard output? */
     ASK_FAMILY,       /* Who are the closer's ancestors? The caller adds them to flush.family. */
     QUESTIONS
 };
@@ -320,10 +352,13 @@ struct written_commit {
     struct waiter *sponsor; /* The close, fsync or append that waits for it, or NULL. */
     uint64_t session;       /* It must not be submitted under another session. */
     struct author author;
-    struct stage stage; /* A copy, which the caller clears. */
-    uint64_t base_zxid; /* Unless it is 0, the stage is right only on top of the content with this mzxid. */
-    bool is_bare;       /* The stage is a truncation, followed by what other hosts have appended since. */
-    uint64_t head_size; /* Unless it is 0, an EDIT_REMOVE_HEAD can take the place of that stage and its base. */
+    int32_t writers[LIMIT_AUTHORS + 2]; /* The processes that have written or emptied the version. */
+    unsigned writer_count;
+    uint64_t written_ms; /* The time of the first buffered write, or else of the truncation, or 0. */
+    struct stage stage;  /* A copy, which the caller clears. */
+    uint64_t base_zxid;  /* Unless it is 0, the stage is right only on top of the content with this mzxid. */
+    bool is_bare;        /* The stage is a truncation, followed by what other hosts have appended since. */
+    uint64_t head_size;  /* Unless it is 0, an EDIT_REMOVE_HEAD can take the place of that stage and its base. */
     uint8_t head_mark[HEAD_MARK_BYTES];
     struct op_set_attr attr;
     int64_t mtime_ns, ctime_ns;
@@ -332,13 +367,9 @@ struct written_commit {
 };
 bool written_next_commit(struct written *written, struct written_commit *commit);
 
-struct commit_end {
-    void *file;      /* The owner of the file that the version had in the end. */
-    bool is_unheard; /* The version had writes, and none of their writers was waiting for it. */
-};
 /* Tells the result of a commit, after written_changed has told its effect. ERR_NO_NODE means that the file has no
- * name, and commits the version on this mount only. */
-struct commit_end written_answered(struct written *written, struct pending_version *version, int code);
+ * name, and commits the version on this mount only. Returns the owner of the file that the version had in the end. */
+void *written_answered(struct written *written, struct pending_version *version, int code);
 struct waiter *written_next_answer(struct written *written); /* Returns NULL if there is none. */
 
 /* --- reading: read.c and attributes.c. With ERR_BUSY, the visit has its kind and goes to written_queue. --- */

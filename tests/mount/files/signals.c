@@ -1,7 +1,7 @@
 /* signals KIND PATH COUNT - calls that block, each with a signal after SIGNAL_MS, without SA_RESTART.
  *
  *   flock, fcntl   a lock on the file PATH, which somebody else has
- *   mkdir          PATH-0, PATH-1 …; the signals go on until the call ends
+ *   mkdir          PATH-0, PATH-1 …; the signal is SIGINT, and goes on until the call ends
  *
  * COUNT of them, or as many as SIGTERM allows. Prints one line: how many were interrupted (EINTR), done, refused
  * (EROFS), unknown (ETIMEDOUT), anything else; and the longest times from the first signal of a call to its end: of
@@ -14,7 +14,6 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -51,18 +50,22 @@ int main(int argc, char **argv)
     if (argc != 4)
         return 2;
     struct sigaction action = {.sa_handler = on_signal};
-    struct itimerval on = {{0, SIGNAL_MS * 1000}, {0, SIGNAL_MS * 1000}}, off = {0};
+    struct itimerspec on = {{0, SIGNAL_MS * 1000000L}, {0, SIGNAL_MS * 1000000L}}, off = {0};
     long interrupted = 0, done = 0, refused = 0, unknown = 0, other = 0, count = atol(argv[3]);
     double slowest[2] = {0};
     int fd = strcmp(argv[1], "mkdir") ? open(argv[2], O_RDWR) : -1;
-    sigaction(SIGALRM, &action, NULL);
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = strcmp(argv[1], "mkdir") ? SIGALRM : SIGINT};
+    timer_t timer;
+    if (timer_create(CLOCK_MONOTONIC, &event, &timer))
+        return 2;
+    sigaction(event.sigev_signo, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     for (long call = 0; call < count && !stopping; call++) {
-        setitimer(ITIMER_REAL, &on, NULL);
+        timer_settime(timer, 0, &on, NULL);
         double begun = now_ms();
         int error = block(argv[1], argv[2], fd, call) ? errno : 0;
         double took = now_ms() - begun - SIGNAL_MS;
-        setitimer(ITIMER_REAL, &off, NULL);
+        timer_settime(timer, 0, &off, NULL);
         double *most = &slowest[error != EINTR];
         *most = took > *most ? took : *most;
         *(error == EINTR       ? &interrupted

@@ -106,7 +106,7 @@ stat "$mnt/app/deep" >/dev/null && sync "$mnt"
 stop_pactd
 watch_as_systemd "$mnt/app/deep/large"
 check "systemd gets ENOENT in a directory that is not cached" finds_nothing "$WORK/stat/systemd" "$mnt/app/deep/large/file"
-check "other programs get ETIMEDOUT there" grep 'timed out' <(stat "$mnt/app/deep/large/file" 2>&1)
+check "other programs get ETIMEDOUT there" grep 'timed out' <(stat "$mnt/app/deep/large/file/name" 2>&1)
 start_pactd
 check "systemd is told to look again after the outage" wait $WATCHER
 stop_mount "$mnt"

@@ -5,6 +5,7 @@
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "tests/sim/files/host.h"
+#include "tests/sim/files/job.h"
 
 /* --- tasks --- */
 
@@ -114,6 +115,7 @@ static int announce(struct task *task, struct announcement announcement, struct 
     task->request = request;
     task->sent = sent;
     task->waiter = (struct waiter){.final = request.kind == OP_UNLOCK};
+    rewrites_announced(task->host->mount);
     written_announce(machine(task), &announcement, &actor, &task->waiter);
     return task_await(task, submit_awaited);
 }
@@ -169,6 +171,7 @@ int call_announce(struct task *task)
 {
     const struct actor actor = task_actor(task);
     task->waiter = (struct waiter){0};
+    rewrites_announced(task->host->mount);
     written_announce(machine(task), &(struct announcement){.releases = true}, &actor, &task->waiter);
     return task_await(task, task_finish);
 }

@@ -11,6 +11,7 @@
  *   3 Announced   the next holder of a lock reads what was written under it; a rename publishes the whole file
  *   4 Attributes  a secret is replaced before others may read its file
  *   5 Rewrite     nothing of a rewrite is committed or read before its close or the end of its first second
+ *     Status      no commit has a part of a quick rewrite through a descriptor that stays open
  *   6 Reader      read and fstat show the version of the open, until offset 0 is read again; appends are followed
  *   7 Times       a close changes no size or time; a new version or name changes an mtime
  *   8 Killed      nothing of a killed rewrite is committed, and another process's writes stay

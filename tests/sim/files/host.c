@@ -387,7 +387,7 @@ static bool is_reaped(void *arg, int32_t pid)
 
 static void start_worker(struct host *host)
 {
-    host->written = written_new(DEFAULT_COMMIT_MS, is_reaped, host);
+    host->written = written_new(DEFAULT_COMMIT_MS, (struct written_hooks){.is_reaped = is_reaped, .arg = host});
     host->wakes_ms = UINT64_MAX;
     host->state = WORKER_STARTS;
 }

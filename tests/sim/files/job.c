@@ -11,9 +11,9 @@
 
 enum { QUIET_US = 8000 * MS }; /* No program starts in this last part of a run whose liveness is judged. */
 
-static const struct program_text *const texts[] = {&counter_text,  &rewrite_text, &reader_text,
-                                                   &publish_text,  &model_text,   &secret_text,
-                                                   &follower_text, &worker_text,  &part_text};
+static const struct program_text *const texts[] = {&counter_text, &rewrite_text, &reader_text,   &publish_text,
+                                                   &model_text,   &secret_text,  &follower_text, &worker_text,
+                                                   &part_text,    &status_text};
 enum { TEXTS = sizeof texts / sizeof texts[0] };
 
 struct files *files_new(struct cluster *cluster)

@@ -36,6 +36,9 @@ struct record {
     uint32_t committed;            /* The length that the log has had last, or 0. */
     int64_t date_ns;               /* The date of that entry. */
     bool is_late;                  /* The first write to the new file came a second after its creation. */
+    bool is_announced; /* A process on its host has unlocked or changed a name between its first write and its close. */
+    uint64_t edited_us; /* The time of a daemon's last call for this version. */
+    bool is_slow;       /* The daemon has paused inside this version, or has taken longer than an announcement waits. */
 };
 
 enum job_phase { JOB_RUNS, JOB_IS_KILLED, JOB_ENDS };
@@ -89,7 +92,7 @@ struct files {
 };
 
 extern const struct program_text counter_text, rewrite_text, reader_text, follower_text, publish_text, model_text,
-    secret_text, worker_text, part_text;
+    secret_text, worker_text, part_text, status_text;
 extern job_step *const job_removes_file[]; /* It serves as `at_end`. */
 
 int32_t job_new_pid(struct job *job);
@@ -98,6 +101,9 @@ int job_repeat(struct job *job, int code); /* Makes the running step the next on
 const char *job_loss_check(const struct job *job);
 /* Copies the beginning of a file in the root, and returns the file's size. Fills *stat unless it is NULL. */
 size_t read_named(const struct state *state, const char *name, void *to, size_t len, struct node_stat *stat);
+
+/* A process on this mount unlocks, or changes a name. */
+void rewrites_announced(const struct mount *mount);
 
 /* The reference has applied an entry. */
 void counter_granted(struct job *job, const struct entry *entry, const struct result *result);

@@ -70,10 +70,41 @@ static struct record *note_commit(struct cluster *cluster, const char *name, str
     return record;
 }
 
-/* Rule 3: once a new file is committed empty, any announcement may commit a part of it after a short grace. */
+/* Returns whether a host's clock may have counted so many milliseconds since then. */
+static bool may_have_passed(const struct cluster *cluster, uint64_t since_us, uint64_t ms)
+{
+    return cluster->now_us - since_us >= ms * SECOND_US / 1000 - MS;
+}
+
+void rewrites_announced(const struct mount *mount)
+{
+    const struct job *jobs = mount->cluster->files->jobs[mount->index];
+    for (const struct job *job = jobs; job < jobs + JOBS; job++)
+        if (job->text == &publish_text && job->tag && record_of(job)->written && !record_of(job)->closed_us)
+            record_of(job)->is_announced = true;
+}
+
+/* Rule 3: once a new file is committed empty, an announcement waits only a moment for the file's content. */
 static bool may_be_announced(const struct cluster *cluster, const struct record *record)
 {
-    return record->is_late && cluster->now_us - record->first_us >= (uint64_t)REWRITE_GRACE_MS * SECOND_US / 1000 - MS;
+    return record->is_late && record->is_announced && may_have_passed(cluster, record->first_us, REWRITE_GRACE_MS);
+}
+
+static bool is_slow(const struct cluster *cluster, const struct record *record)
+{
+    return record->is_slow || (!record->closed_us && (may_have_passed(cluster, record->edited_us, REWRITE_PAUSE_MS) ||
+                                                      may_have_passed(cluster, record->first_us, REWRITE_GRACE_MS)));
+}
+
+/* Each rewrite begins at the first word, so that word names the last rewrite. Rule 8 keeps a killed daemon's writes. */
+static void check_status(struct cluster *cluster, const char *name)
+{
+    uint32_t content[WORDS_MAX] = {0};
+    const size_t bytes = read_named(check_state(cluster), name, content, sizeof content, NULL);
+    const struct record *record = &cluster->files->records[content[0] >> 16];
+    const bool is_whole = tag_of(cluster->files, content, bytes) && bytes / WORD == record->words;
+    if (!is_whole && !(bytes && (record->killed_us || is_slow(cluster, record))))
+        violated(cluster, "Status", "%s is committed in the middle of a quick rewrite", name);
 }
 
 static void check_version(struct cluster *cluster, const char *name, const struct record *record)
@@ -131,6 +162,8 @@ void rewrites_applied(struct cluster *cluster, const struct changes *changes)
             check_published(cluster);
         else if (has_data && strncmp(name, publish_text.name, prefix_len) == 0)
             check_version(cluster, name, note_commit(cluster, name, NULL));
+        else if (has_data && strncmp(name, status_text.name, strlen(status_text.name)) == 0)
+            check_status(cluster, name);
     }
     check_root(cluster, is_listed_anew);
 }
@@ -159,7 +192,7 @@ static int write_piece(struct job *job)
         return code;
     record->first_us = record->written ? record->first_us : job->cluster->now_us;
     record->written += count;
-    return chance(job->cluster, 40) ? ERR_INTERRUPTED : ERR_OK;
+    return chance(job->cluster, job->text == &status_text ? 2 : 40) ? ERR_INTERRUPTED : ERR_OK;
 }
 
 static size_t count_in_log(const struct job *job, size_t *words)
@@ -324,6 +357,47 @@ static int rename_closed_file(struct job *job)
 static job_step *const publish_steps[] = {create_file,   write_all,          rename_open_file,
                                           close_version, rename_closed_file, NULL};
 const struct program_text publish_text = {"fresh", publish_steps, NULL};
+
+/* --- a daemon that keeps its status file open, and rewrites it after ftruncate or in place --- */
+
+static int provide_status(struct job *job)
+{
+    job->rounds = (unsigned)pick_between(job->cluster, 5, 40);
+    return call_provide(job->task, job->name, 0644, (struct bytes){0});
+}
+
+static int open_status(struct job *job)
+{
+    return call_open(job->task, FILE_FD, job->name, OPEN_WRITE);
+}
+
+static int start_status(struct job *job)
+{
+    begin_record(job);
+    record_of(job)->edited_us = job->cluster->now_us;
+    const int code = job->pid % 2 ? call_ftruncate(job->task, FILE_FD, 0) : ERR_OK;
+    return code != ERR_OK ? code : write_piece(job);
+}
+
+static int continue_status(struct job *job)
+{
+    struct record *record = record_of(job);
+    record->is_slow = is_slow(job->cluster, record);
+    record->edited_us = job->cluster->now_us;
+    job->pause_us = pick(job->cluster, 10 * MS);
+    if (has_more(job))
+        return job_repeat(job, write_piece(job));
+    const int code = call_ftruncate(job->task, FILE_FD, (uint64_t)record->written * WORD);
+    if (code == ERR_OK)
+        record->closed_us = job->cluster->now_us;
+    job->pause_us = spread(job->cluster, 100 * MS);
+    job->next -= --job->rounds ? 2 : 0;
+    return code;
+}
+
+static job_step *const status_steps[] = {provide_status,  open_status,   start_status,
+                                         continue_status, close_version, NULL};
+const struct program_text status_text = {"status", status_steps, job_removes_file};
 
 /* --- reading the document in pieces --- */
 

@@ -6,6 +6,7 @@
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/unnamed.h"
+#include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/processes/author.h"
@@ -121,10 +122,9 @@ static bool is_clear(struct mount *mount, const struct concerned *concerned)
     return clear || request_resumed(mount, request_unique(), &result);
 }
 
-static void announce_change(fuse_req_t req, struct name_change change)
+static void announce_now(fuse_req_t req, struct name_change change)
 {
     struct mount *mount = mount_of(req);
-    files_wait_closing(mount->files, 0);
     const struct concerned concerned = find_concerned(mount, &change);
     /* A fenced caller has nothing to announce. The handler knows whether the call takes a lost lock again. */
     if (is_clear(mount, &concerned) || fence_check(req) != ERR_OK) {
@@ -163,6 +163,22 @@ static void announce_change(fuse_req_t req, struct name_change change)
         handle_change(req, &change);
     else /* A file without a name fails again if the kernel repeats the call. */
         reply_code(req, unnamed_is(change.other) ? code : commits_code_for_path(code));
+}
+
+static void announce_after_closes(struct call *call)
+{
+    announce_now(call->req, *(const struct name_change *)call->copy);
+}
+
+static void announce_change(fuse_req_t req, struct name_change change)
+{
+    struct call *call = closing_call(req, 0, announce_after_closes);
+    if (!call) {
+        announce_now(req, change);
+        return;
+    }
+    call->copy = copy_change(&change);
+    closing_await(call);
 }
 
 void announce_release(struct written *written, struct call *call)

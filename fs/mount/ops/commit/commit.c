@@ -3,13 +3,13 @@
 #include <stddef.h>
 #include <stdlib.h>
 
-#include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/closes.h"
+#include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/ops/commit/origin_commit.h"
@@ -55,17 +55,12 @@ static void end_submitted(struct call *call, int code)
 {
     struct mount *mount = call->mount;
     struct written_commit *commit = call->copy;
-    const struct commit_end end = written_answered(files_lock(mount), commit->version, code);
-    const struct file *file = end.file;
+    const struct file *file = written_answered(files_lock(mount), commit->version, code);
     const fuse_ino_t ino = file->ino;
     const uint64_t id = file->id;
     if (code == ERR_NO_NODE && !control_is(ino))
         commit_to_inode(mount, file, commit);
-    const bool is_lost = code != ERR_OK && call->handle && written_descriptor_facts(call->handle->descriptor).error;
     files_leave(mount, call->arg);
-    if (is_lost && end.is_unheard)
-        log_at(LOG_ERR, "the data written to inode %llu, which is still open, is lost: %s", (unsigned long long)ino,
-               error_text(code));
     if (commit->reopens && code != ERR_OK)
         closes_send(mount->closes, id);
     stage_clear(&commit->stage);
@@ -88,7 +83,15 @@ struct committer {
     pid_t voider;
 };
 
-static struct committer look_at_handle(struct handle *handle)
+static bool has_fenced_writer(const struct handle *handle, const struct written_commit *commit)
+{
+    for (unsigned i = 0; i < commit->writer_count; i++)
+        if (fence_holds_writer(handle->mount, commit->writers[i], handle->mode.opener, commit->written_ms))
+            return true;
+    return false;
+}
+
+static struct committer look_at_handle(struct handle *handle, const struct written_commit *commit)
 {
     if (!handle)
         return (struct committer){0};
@@ -96,7 +99,7 @@ static struct committer look_at_handle(struct handle *handle)
     if (handle->origin && origin_is_moot(handle->mount, handle->origin))
         handle_end_origin(handle);
     const struct committer committer = {handle->origin != NULL,
-                                        handle_lost(handle) || fence_holds(handle->mount, handle->mode.opener, 0),
+                                        handle_lost(handle) || has_fenced_writer(handle, commit),
                                         handle->control == CONTROL_NONE ? handle->voider : 0};
     mutex_unlock(&handle->lock);
     return committer;
@@ -132,7 +135,7 @@ static bool submit_version(struct call *call, uint64_t id, int *code)
 {
     const struct written_commit *commit = call->copy;
     const enum file_state state = commit->file_state;
-    const struct committer committer = look_at_handle(call->handle);
+    const struct committer committer = look_at_handle(call->handle, commit);
     char room[CONTROL_TEXT_BYTES];
     struct request request;
     *code = committer.lost ? ERR_SESSION_EXPIRED : state == FILE_REMOVED || state == FILE_LOST ? ERR_NO_NODE : ERR_OK;
@@ -163,6 +166,7 @@ static void submit_commit(struct mount *mount, const struct written_commit *comm
     call->handle = handle && handle_try_ref(handle) ? handle : NULL;
     call->author = commit->author;
     call->session = commit->session;
+    call->is_commit = true;
     if (commit->sponsor) {
         const struct call *sponsor = call_of(commit->sponsor);
         call->req = sponsor->req;
@@ -184,6 +188,11 @@ static void answer_call(struct call *call)
     struct handle *handle = call->handle;
     const bool goes_on = call->finish == commits_go_on;
     request_set_unique(call->unique);
+    if (call->reports_loss && call->waiter.code != ERR_OK) {
+        files_lock(call->mount);
+        (void)written_take_untold(handle->descriptor);
+        files_unlock(call->mount);
+    }
     call->finish(call, &(struct result){.code = call->waiter.code});
     if (goes_on)
         return;
@@ -222,9 +231,9 @@ void commits_await(struct call *call)
         answer_call(call);
 }
 
-static void go_on_now(struct alarm *alarm, bool stopping)
+void commits_resume(struct alarm *alarm, bool stopping)
 {
-    struct call *call = (struct call *)(void *)((char *)alarm - offsetof(struct call, alarm));
+    struct call *call = call_of_alarm(alarm);
     struct handle *handle = call->handle;
     request_set_unique(call->unique);
     if (stopping || call->waiter.code != ERR_OK)
@@ -240,7 +249,7 @@ static void go_on_now(struct alarm *alarm, bool stopping)
 void commits_go_on(struct call *call, const struct result *result)
 {
     call->waiter.code = call->handle ? result->code : commits_code_for_path(result->code);
-    call->alarm = (struct alarm){.ring = go_on_now};
+    call->alarm = (struct alarm){.ring = commits_resume};
     writeback_set_alarm(call->mount->writeback, &call->alarm);
 }
 
@@ -272,6 +281,7 @@ bool commit_resumed(struct handle *handle)
 static void await_through(struct handle *handle, struct call *call)
 {
     call->handle = handle;
+    call->reports_loss = true;
     mutex_unlock(&handle->lock);
     commits_await(call);
 }
@@ -308,14 +318,32 @@ void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes)
     struct call *call = call_new(req, finish_append);
     call->copy = mem_copy(bytes.at, bytes.len);
     call->finish_value = (int)bytes.len;
-    call->waiter = (struct waiter){.append = {call->copy, bytes.len},
-                                   .code = handle_may_write(handle, size, size + bytes.len, bytes.len)};
+    call->waiter = (struct waiter){.append = {call->copy, bytes.len}, .code = fence_check(req)};
+    if (call->waiter.code == ERR_OK)
+        call->waiter.code = handle_may_write(handle, size, size + bytes.len, bytes.len);
     struct written *written = files_lock(handle->mount);
     if (call->waiter.code == ERR_OK)
         call->waiter.code = written_report(written, handle->descriptor);
     if (call->waiter.code == ERR_OK && bytes.len)
         written_append(written, handle->descriptor, &actor, &call->waiter);
     await_through(handle, call);
+}
+
+/* Returns `code`, or else a loss in the file that no write or fsync has reported. The caller holds the lock of the
+ * files. */
+static int result_of_fsync(const struct handle *handle, int code)
+{
+    const int open = written_report_by_fsync(handle->descriptor),
+              closed = losses_take(handle->mount, handle->file->ino);
+    return code != ERR_OK ? code : open != ERR_OK ? open : closed;
+}
+
+static void finish_fsync(struct call *call, const struct result *result)
+{
+    files_lock(call->mount);
+    const int code = result_of_fsync(call->handle, result->code);
+    files_unlock(call->mount);
+    reply_code(call->req, code);
 }
 
 /* An fsync that has nothing to commit brings the mount up to date instead. */
@@ -329,10 +357,12 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
         return;
     }
     commit_resumed(handle);
-    struct call *call = call_new(req, call_reply_code);
+    struct call *call = call_new(req, finish_fsync);
     struct written *written = handle_enter(handle, &family);
     call->waiter = (struct waiter){.final = true, .code = written_report(written, handle->descriptor)};
     written_sync(written, handle->descriptor, &family, &call->waiter);
+    if (!written_wait(&call->waiter))
+        call->waiter.code = result_of_fsync(handle, call->waiter.code);
     if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
         await_through(handle, call);
         return;

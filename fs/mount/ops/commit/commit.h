@@ -18,6 +18,9 @@ void commits_await(struct call *call);
 /* Serves as the `finish` of a call that may wait for the client thread. It runs call->again in the thread of
  * writeback.h. If the commits have failed, it replies with their error instead. */
 void commits_go_on(struct call *call, const struct result *result);
+/* Serves as the `ring` of call->alarm: it runs call->again, unless the mount stops or the waiter has an error. It frees
+ * the call, and releases call->handle. */
+void commits_resume(struct alarm *alarm, bool stopping);
 /* Returns the code with which a call by path fails if its commits have. The kernel would repeat the call after ESTALE,
  * and the repetition would find nothing to wait for. */
 int commits_code_for_path(int code);

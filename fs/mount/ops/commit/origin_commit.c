@@ -40,13 +40,14 @@ static struct call *new_step(struct first_commit *first, void (*finish)(struct c
     return step;
 }
 
-/* Submits the operations from `from` on in the name of the caller, who may be fenced or interrupted. */
+/* Submits the operations from `from` on in the name of the caller, who may be interrupted. */
 static void submit_ops(struct first_commit *first, size_t from, size_t end,
                        void (*finish)(struct call *call, const struct result *result))
 {
     struct call *step = new_step(first, finish);
     const struct request all = {.kind = OP_MULTI, .multi = {first->ops + from, end - from}};
     step->req = first->call->req;
+    step->is_commit = true;
     step->unique = first->call->unique;
     step->interruptible = first->call->interruptible && !from;
     call_submit(step, end - from == 1 ? &first->ops[from] : &all);

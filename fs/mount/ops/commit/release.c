@@ -2,10 +2,12 @@
 #include "fs/mount/ops/commit/release.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
-#include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/losses.h"
+#include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/commit/close_report.h"
@@ -113,7 +115,9 @@ static enum answer inquire(struct fdtables *tables, enum question question, stru
     case ASK_SHARED:
         return inquire_shared(tables, closer == sought->place.pid ? tid : 0, sought);
     case ASK_STDERR:
-        return inquire_stderr(tables, tid, sought->ino, sought->device);
+        return inquire_stream(tables, tid, STDERR_FILENO, sought->ino, sought->device);
+    case ASK_STDOUT:
+        return inquire_stream(tables, tid, STDOUT_FILENO, sought->ino, sought->device);
     default:
         inquire_family(tables, tid, &flush->family);
         return ANSWER_YES;
@@ -178,6 +182,19 @@ static bool releases_posix_locks(const struct handle *handle, uint64_t owner)
     return locks_hold(handle->mount->locks, &(struct op_unlock){.id = handle->id, .space = LOCK_POSIX, .owner = owner});
 }
 
+/* The next fsync by the same path would not meet the descriptor of a control text, nor that of a file which another
+ * host had replaced before the open. */
+static void leave_loss_at_path(const struct handle *handle)
+{
+    struct mount *mount = handle->mount;
+    const uint64_t named = handle->origin ? origin_target(mount, handle->origin) : 0;
+    const fuse_ino_t ino = !handle_has_data(handle) ? handle->ino : named != handle->id ? named : 0;
+    files_lock(mount);
+    if (ino)
+        losses_keep(mount, ino, written_take_untold(handle->descriptor));
+    files_unlock(mount);
+}
+
 /* A check of the path that gets no answer loses nothing, so only an unlock fails with the waiter's error. */
 static void finish_flush(struct call *call, const struct result *result)
 {
@@ -189,6 +206,8 @@ static void finish_flush(struct call *call, const struct result *result)
         close_report(handle);
     const int code = written_flushed(files_lock(call->mount), handle->descriptor, &work.fate);
     files_unlock(call->mount);
+    if (code != ERR_OK)
+        leave_loss_at_path(handle);
     mutex_unlock(&handle->lock);
     work.code = code || !call->unlock.id ? code : result->code;
     if (!begin_page_work(work))
@@ -231,9 +250,7 @@ static void finish_release(struct call *call, const struct result *result)
     struct mount *mount = call->mount;
     struct handle *handle = handle_ref(call->handle);
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
-    if (result->code != ERR_OK)
-        log_at(LOG_ERR, "data that was to be committed at the last close of inode %llu is lost: %s",
-               (unsigned long long)handle->ino, error_text(result->code));
+    (void)result;
     (void)begin_page_work((struct page_work){.handle = handle, .fate = call->pages});
     locks_release(mount->locks, handle);
     handle_relock(handle);

@@ -8,9 +8,6 @@
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
-/* The kernel reports only the first signal, so a caller that has survived one is looked at again after this time. */
-enum { SIGNAL_POLL_MS = 50 };
-
 struct visitor {
     struct visit visit; /* It comes first, so that a pointer to it can be cast to the visitor. */
     struct call *call;
@@ -21,8 +18,10 @@ static void recall_visitor(fuse_req_t req, void *arg)
 {
     struct visitor *visitor = arg;
     struct mount *mount = mount_of(req);
+    if (!process_is_interrupted(visitor->visit.thread))
+        return;
     atomic_store(&visitor->call->interrupted, true);
-    written_recall(files_lock(mount), &visitor->visit, 0);
+    written_recall(files_lock(mount), &visitor->visit);
     files_unlock(mount);
 }
 
@@ -32,7 +31,7 @@ static void end_visit(struct visitor *visitor, bool stopping)
     const uint64_t unique = request_unique();
     /* This waits for a recall_visitor that is running. */
     fuse_req_interrupt_func(call->req, NULL, NULL);
-    const bool gives_up = atomic_load(&call->interrupted) && process_is_interrupted(visitor->visit.thread);
+    const bool gives_up = atomic_load(&call->interrupted);
     call->began_ms = visitor->visit.began_ms ? visitor->visit.began_ms : clock_ms();
     free(visitor);
     request_set_unique(call->unique);
@@ -54,7 +53,7 @@ void visits_wait(struct call *call, fuse_ino_t ino, const struct visit *visit)
     }
     written_queue(files_machine(mount), file->written, &visitor->visit);
     if (atomic_load(&call->interrupted))
-        written_recall(files_machine(mount), &visitor->visit, SIGNAL_POLL_MS);
+        written_recall(files_machine(mount), &visitor->visit);
     files_unlock(mount);
     commits_run(mount);
 }

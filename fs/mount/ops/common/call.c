@@ -1,6 +1,7 @@
 #include "fs/mount/ops/common/call.h"
 
 #include <fcntl.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #include "fs/mount/files/closes.h"
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
+#include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
@@ -39,6 +41,11 @@ struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_f
     return call;
 }
 
+struct call *call_of_alarm(struct alarm *alarm)
+{
+    return (struct call *)(void *)((char *)alarm - offsetof(struct call, alarm));
+}
+
 void call_set_name(struct call *call, const char *name)
 {
     call->name = mem_text(name);
@@ -61,7 +68,8 @@ static void unref(struct call *call)
 static void on_interrupt(fuse_req_t req, void *arg)
 {
     struct call *call = arg;
-    (void)req;
+    if (!process_is_interrupted(fuse_req_ctx(req)->pid))
+        return;
     atomic_store(&call->interrupted, true);
     uint64_t ticket = atomic_load(&call->ticket);
     if (ticket)
@@ -111,7 +119,8 @@ static int look_at_session(const struct call *call, const struct request *reques
     *session = atomic_load(&call->mount->own_session);
     if (!*session || (call->session && call->session != *session))
         return ERR_SESSION_EXPIRED;
-    return request->kind == OP_UNLOCK || !call->req ? ERR_OK : fence_check_claim(call->req, call->claim);
+    return request->kind == OP_UNLOCK || call->is_commit || !call->req ? ERR_OK
+                                                                       : fence_check_claim(call->req, call->claim);
 }
 
 /* Returns true, and finishes the call, if the kernel resent it and the previous worker had already submitted it. The

@@ -21,7 +21,8 @@ struct call {
     void (*late)(struct mount *mount, uint64_t id);
     void (*again)(struct call *call); /* Continues the call once what it waited for is there (subscribe.h). */
     uint64_t awaited;                 /* The znode that it waits for, or 0. */
-    bool interruptible;               /* a signal withdraws the request as long as it is unsent */
+    bool interruptible;               /* A fatal signal or Ctrl-C withdraws the request as long as it is unsent. */
+    bool is_commit;                   /* The fence has judged its writers, and does not judge the caller of `req`. */
 
     /* The fields below are for `finish`. `name` and `copy` are freed with the call. */
     struct handle *handle;
@@ -39,8 +40,10 @@ struct call {
     struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commits. */
     struct op_unlock unlock; /* The unlock that follows the commits. */
     struct waiter waiter;    /* The commits that the call waits for (ops/commit/commit.h). */
+    bool reports_loss;       /* It is a write or an fsync through `handle`, whose failure the program notices. */
     enum pages_fate pages;   /* What a RELEASE has to do about the kernel's pages. */
     uint64_t began_ms;       /* When it first had to wait for a rewrite (ops/commit/visits.h), or 0. */
+    uint64_t until_ms;       /* When its wait for a RELEASE ends (ops/commit/closing.h). */
     struct alarm alarm;      /* Lets it go on in the thread of writeback.h. */
 
     uint64_t session;      /* Unless this is 0, the request is refused under any other session. */
@@ -59,6 +62,7 @@ struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const st
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
 /* Notes what the call is to open, and returns it. Until there is a handle, its fi.fh is the inode. */
 struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi);
+struct call *call_of_alarm(struct alarm *alarm);
 void call_set_name(struct call *call, const char *name);
 void call_free(struct call *call); /* Frees a call that was not submitted. */
 

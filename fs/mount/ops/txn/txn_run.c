@@ -9,6 +9,7 @@
 #include "fs/client/text/escape.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/ops/commit/announce.h"
+#include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
@@ -192,9 +193,29 @@ static void finish_earlier_writes(struct call *call, const struct result *result
         fail_transaction(call->arg, 0, ERR_IO, "an earlier write of this process cannot be committed");
 }
 
+static void commit_earlier_writes(struct transaction *run)
+{
+    struct call *call = step_of(run, finish_earlier_writes);
+    announce_release(files_lock(call->mount), call);
+    commits_await(call);
+}
+
+static void commit_after_closes(struct call *call)
+{
+    commit_earlier_writes(call->arg);
+}
+
+static char *parse_alone(struct txn *txn, size_t len)
+{
+    static struct mutex lock = {PTHREAD_MUTEX_INITIALIZER, RANK_GETOPT};
+    mutex_lock(&lock);
+    char *wrong = txn_parse(txn, len);
+    mutex_unlock(&lock);
+    return wrong;
+}
+
 void txn_run(fuse_req_t req, uint64_t directory, char *text, size_t len, txn_finisher *finish, void *arg)
 {
-    struct mount *mount = mount_of(req);
     struct transaction *run = mem_new(sizeof *run);
     struct txn *txn = run->plan.txn = mem_new(sizeof *txn);
     txn->text = text;
@@ -204,7 +225,7 @@ void txn_run(fuse_req_t req, uint64_t directory, char *text, size_t len, txn_fin
     run->finish = finish;
     run->arg = arg;
     const char *unreadable = text_clean(text, &len);
-    char *wrong = unreadable ? mem_format("line 1: %s", unreadable) : txn_parse(txn, len);
+    char *wrong = unreadable ? mem_format("line 1: %s", unreadable) : parse_alone(txn, len);
     if (!wrong && !txn->count)
         wrong = mem_text("the text has no operation");
     const int code = wrong ? ERR_INVALID : mount_may_change(req);
@@ -213,8 +234,11 @@ void txn_run(fuse_req_t req, uint64_t directory, char *text, size_t len, txn_fin
         free(wrong);
         return;
     }
-    struct call *call = step_of(run, finish_earlier_writes);
-    files_wait_closing(mount->files, 0);
-    announce_release(files_lock(mount), call);
-    commits_await(call);
+    struct call *call = closing_call(req, 0, commit_after_closes);
+    if (!call) {
+        commit_earlier_writes(run);
+        return;
+    }
+    call->arg = run;
+    closing_await(call);
 }

@@ -247,7 +247,7 @@ static void get_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
     } else {
         struct call *call = subscribe_call(req, reply_subscribed_attr);
         call->parent = ino;
-        subscribe_submit(call, znode_of(mount, ino), NEED_NAMES);
+        subscribe_submit(call, znode_of(mount, ino), NEED_ATTRIBUTES);
     }
 }
 

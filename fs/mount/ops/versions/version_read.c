@@ -48,7 +48,7 @@ static void take_text(const struct reading *reading)
 
 static void take_summed_text(struct call *call, const struct result *result)
 {
-    if (result->code == ERR_OK)
+    if (sums_will_do(call->mount, result))
         take_text(call->copy);
     else
         reply_code(call->req, result->code);

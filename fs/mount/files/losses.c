@@ -1,0 +1,179 @@
+#include "fs/mount/files/losses.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
+#include "fs/mount/cache/inode_path.h"
+#include "fs/mount/files/route.h"
+#include "fs/mount/files/writeback.h"
+#include "proto/base/memory.h"
+#include "proto/os/clock.h"
+
+enum { SHOWN_PATH_BYTES = 300 }; /* The cause must fit into the line too, so a longer path loses its beginning. */
+
+struct losses {
+    struct alarm summary; /* It comes first, and is set while `unlogged` is not 0. */
+    _Atomic uint64_t buffers, bytes, unlogged;
+    uint64_t period_ends_ms;
+    unsigned lines;     /* How many losses were logged in this period. */
+    uint64_t displaced; /* How many kept errors have made room for others. */
+};
+
+struct losses *losses_new(void)
+{
+    return mem_new(sizeof(struct losses));
+}
+
+void losses_free(struct losses *losses)
+{
+    free(losses);
+}
+
+/* --- the log --- */
+
+/* The tree's lock comes before that of the files, so the thread of writeback.h finds the path. A new file may be gone
+ * by then, and is named as the kernel knew it. */
+struct loss_line {
+    struct alarm alarm; /* It comes first, so that a pointer to it can be cast to the line. */
+    struct mount *mount;
+    struct written_loss loss; /* Its file must not be used. */
+    uint64_t id, parent;
+    char name[LIMIT_NAME_BYTES + 1];
+};
+
+/* The caller frees the result. A mount that stops may have no tree any more. */
+static char *lost_path(const struct loss_line *line, bool has_tree)
+{
+    struct route route = {0};
+    char *path;
+    if (has_tree && route_find(line->mount, line->id, 0, &route))
+        path = mem_format("/%s", route.path);
+    else if (has_tree && route_find(line->mount, line->parent, 0, &route))
+        path = mem_format("/%s/%s", route.path, line->name);
+    else
+        path = mem_format("%s/%s", line->parent == line->mount->root ? "" : "...", line->name);
+    route_clear(&route);
+    return path;
+}
+
+static const char *cause_text(int cause)
+{
+    switch (cause) {
+    case LOSS_BY_KILL:
+        return "the writer was killed";
+    case LOSS_BY_CRASH:
+        return "the mount's worker has died";
+    case ERR_SESSION_EXPIRED:
+        return "the session has ended, the writer is fenced, or another host has replaced the file";
+    default:
+        return error_text(cause);
+    }
+}
+
+static void print_loss(struct alarm *alarm, bool stopping)
+{
+    struct loss_line *line = (struct loss_line *)alarm;
+    const struct written_loss *loss = &line->loss;
+    const struct author *author = &loss->author;
+    char *path = lost_path(line, !stopping);
+    char *writer = author->pid && author->pid != AUTHOR_PID_UNKNOWN
+                       ? mem_format("%s (pid %" PRIu32 ", uid %" PRIu32 ")", author->command, author->pid, author->uid)
+                       : mem_text("an unknown process");
+    const size_t cut = strlen(path) > SHOWN_PATH_BYTES ? strlen(path) - SHOWN_PATH_BYTES : 0;
+    const bool is_certain = loss->cause != ERR_OUTCOME_UNKNOWN && loss->cause != LOSS_BY_CRASH;
+    log_at(loss->cause == LOSS_BY_KILL ? LOG_WARNING : LOG_ERR, "%s%s: a write of %" PRIu64 " bytes by %s %s lost: %s",
+           cut ? "..." : "", path + cut, loss->bytes, writer, is_certain ? "is" : "may be", cause_text(loss->cause));
+    free(writer);
+    free(path);
+    free(line);
+}
+
+static void print_summary(struct alarm *alarm, bool stopping)
+{
+    (void)stopping;
+    log_at(LOG_ERR, "%" PRIu64 " more writes were lost, which are too many to name",
+           atomic_exchange(&((struct losses *)alarm)->unlogged, 0));
+}
+
+/* Returns whether the log has room for a line. Otherwise the loss counts for the summary. */
+static bool take_line(struct mount *mount)
+{
+    struct losses *losses = mount->losses;
+    if (clock_ms() >= losses->period_ends_ms) {
+        losses->period_ends_ms = clock_ms() + LOSS_LINES_MS;
+        losses->lines = 0;
+    }
+    if (losses->lines < LIMIT_LOSS_LINES) {
+        losses->lines++;
+        return true;
+    }
+    if (atomic_fetch_add(&losses->unlogged, 1) == 0) {
+        losses->summary = (struct alarm){.due_ms = losses->period_ends_ms, .ring = print_summary};
+        writeback_set_alarm(mount->writeback, &losses->summary);
+    }
+    return false;
+}
+
+void losses_log(struct mount *mount, const struct written_loss *loss)
+{
+    const struct file *file = loss->file;
+    atomic_fetch_add(&mount->losses->buffers, 1);
+    atomic_fetch_add(&mount->losses->bytes, loss->bytes);
+    if (!take_line(mount))
+        return;
+    struct loss_line line = {.alarm.ring = print_loss, .mount = mount, .loss = *loss};
+    if (control_is(file->ino)) {
+        line.parent = file->id;
+        memcpy(line.name, CONTROL_NAME, sizeof CONTROL_NAME);
+    } else {
+        line.id = file->id;
+        line.parent = inodes_found_as(mount->inodes, file->id, line.name);
+    }
+    writeback_set_alarm(mount->writeback, mem_copy(&line, sizeof line));
+}
+
+struct loss_totals losses_totals(const struct losses *losses)
+{
+    return (struct loss_totals){atomic_load(&losses->buffers), atomic_load(&losses->bytes)};
+}
+
+/* --- the next fsync --- */
+
+static struct handover_loss *find_loss(struct handover *handover, fuse_ino_t ino)
+{
+    for (uint32_t i = atomic_load(&handover->loss_count); i-- > 0;)
+        if (handover->losses[i].ino == ino)
+            return &handover->losses[i];
+    return NULL;
+}
+
+void losses_keep(struct mount *mount, fuse_ino_t ino, int code)
+{
+    struct handover *handover = mount->handover;
+    if (code == ERR_OK || find_loss(handover, ino))
+        return;
+    const uint32_t count = atomic_load(&handover->loss_count);
+    const bool is_full = count == LIMIT_LOSSES;
+    const size_t at = is_full ? (size_t)(mount->losses->displaced++ % LIMIT_LOSSES) : count;
+    if (is_full && at == 0)
+        log_at(LOG_ERR, "over %u files have lost a write that no fsync has reported; the earlier ones are forgotten",
+               LIMIT_LOSSES);
+    handover->losses[at] = (struct handover_loss){ino, code};
+    atomic_store(&handover->loss_count, count + !is_full);
+}
+
+int losses_take(struct mount *mount, fuse_ino_t ino)
+{
+    struct handover *handover = mount->handover;
+    struct handover_loss *loss = find_loss(handover, ino);
+    if (!loss)
+        return ERR_OK;
+    const int code = loss->code;
+    *loss = handover->losses[atomic_load(&handover->loss_count) - 1];
+    atomic_fetch_sub(&handover->loss_count, 1);
+    return code;
+}

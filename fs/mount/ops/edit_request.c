@@ -1,0 +1,131 @@
+#include "fs/mount/ops/edit_request.h"
+
+#include <string.h>
+
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/processes/fence.h"
+#include "proto/base/memory.h"
+
+/* Returns a call with a copy of the request, because the kernel's request only lends the bytes. */
+static struct call *park_edit(fuse_req_t req, const struct edit_request *request,
+                              void (*finish)(struct call *call, const struct result *result))
+{
+    const struct bytes bytes = request->edit.data;
+    struct call *call = call_new(req, finish);
+    struct edit_request *copy = call->copy = mem_alloc(sizeof *copy + bytes.len);
+    *copy = *request;
+    if (bytes.len)
+        copy->edit.data.at = memcpy(copy + 1, bytes.at, bytes.len);
+    return call;
+}
+
+static void finish_edit_step(struct call *call, const struct result *result)
+{
+    if (result->code == ERR_OK)
+        edit_request_run(call->req, call->copy);
+    else
+        reply_code(call->req, result->code);
+}
+
+/* --- the content --- */
+
+/* No change of the tree reports the content, but an open makes the file follow the tree. */
+static void finish_fetch(struct call *call, const struct result *result)
+{
+    struct file *file = files_open(call->mount, call->parent, call->awaited, NULL);
+    files_lock(call->mount);
+    files_leave(call->mount, file);
+    finish_edit_step(call, result);
+}
+
+/* --- the room. Shells do not see a close fail, so the write should. --- */
+
+static int forecast_edit(const struct handle *handle, struct edit edit)
+{
+    files_lock(handle->mount);
+    const uint64_t before = written_size(handle->descriptor);
+    const bool has_failed = written_descriptor_facts(handle->descriptor).error;
+    files_unlock(handle->mount);
+    const uint64_t after = (edit.kind == EDIT_APPEND ? before : edit.offset) + edit.data.len;
+    return after > before && !has_failed ? handle_forecast(handle, after) : ERR_OK;
+}
+
+/* The sums and the file's size agree now, because this is the client thread. Without sums, the commit decides. */
+static void finish_room(struct call *call, const struct result *result)
+{
+    const struct edit_request *request = call->copy;
+    struct handle *handle = result->code == ERR_OK ? handle_lock(call->mount, request->fi.fh) : NULL;
+    const int code = handle ? forecast_edit(handle, request->edit) : ERR_OK;
+    if (code != ERR_OK && request->edit.kind == EDIT_PUT) {
+        written_refused(files_lock(call->mount), handle->descriptor, code);
+        files_unlock(call->mount);
+    }
+    if (handle)
+        handle_unlock(handle);
+    commits_run(call->mount);
+    finish_edit_step(call, &(struct result){.code = code});
+}
+
+/* Another host may have made room just before, and the mount's replica may lag. */
+static void finish_room_sync(struct call *call, const struct result *result)
+{
+    if (result->code == ERR_OK)
+        call_subscribe(park_edit(call->req, call->copy, finish_room), SUBSCRIBE_SUMS, call->awaited);
+    else
+        finish_room(call, result);
+}
+
+/* --- the steps --- */
+
+static bool is_needed(fuse_req_t req, const struct handle *handle, struct edit edit, enum edit_step step)
+{
+    if (step == EDIT_NEEDS_ROOM)
+        return forecast_edit(handle, edit) != ERR_OK && fence_check(req) == ERR_OK;
+    struct written *written = files_lock(handle->mount);
+    const bool needed = step == EDIT_NEEDS_TURN
+                            ? written_must_give_way(written, handle->descriptor, edit)
+                            : edit.kind != EDIT_APPEND && written_file_facts(handle->file->written).lacks_base;
+    files_unlock(handle->mount);
+    return needed;
+}
+
+/* Takes over the handle's lock and reference. */
+static void await_step(fuse_req_t req, struct handle *handle, const struct edit_request *request, enum edit_step step)
+{
+    struct call *call = park_edit(req, request,
+                                  step == EDIT_NEEDS_CONTENT ? finish_fetch
+                                  : step == EDIT_NEEDS_ROOM  ? finish_room_sync
+                                                             : finish_edit_step);
+    call->parent = handle->ino;
+    call->awaited = handle->id;
+    handle_unlock(handle);
+    if (step == EDIT_NEEDS_CONTENT)
+        call_subscribe(call, SUBSCRIBE_FETCH, call->awaited);
+    else if (step == EDIT_NEEDS_ROOM)
+        call_sync(call);
+    else
+        visits_wait(call, call->parent, &(struct visit){.kind = VISIT_RESTARTS});
+}
+
+void edit_request_run(fuse_req_t req, struct edit_request *request)
+{
+    struct handle *handle = handle_lock(mount_of(req), request->fi.fh);
+    if (!handle) {
+        reply_code(req, ERR_INVALID);
+        return;
+    }
+    if (request->edit.data.len && commit_resumed(handle)) {
+        handle_unlock(handle);
+        fuse_reply_write(req, request->edit.data.len);
+        return;
+    }
+    while (request->step != EDIT_IS_READY) {
+        const enum edit_step step = request->step++;
+        if (is_needed(req, handle, request->edit, step)) {
+            await_step(req, handle, request, step);
+            return;
+        }
+    }
+    request->make(req, handle, request);
+}

@@ -1,0 +1,32 @@
+/* edit_request.h - gets what a write, an ftruncate(2) or an fallocate(2) needs before the buffer can take the edit.
+ *
+ * Most edits need nothing, and are made at once. An edit that waits occupies no thread and no lock. */
+#ifndef PACT_EDIT_REQUEST_H
+#define PACT_EDIT_REQUEST_H
+
+#include "fs/mount/files/handle.h"
+
+/* What an edit may have to wait for, in this order. */
+enum edit_step {
+    EDIT_NEEDS_CONTENT, /* A descriptor that was opened for appends can still truncate, or write in place. */
+    EDIT_NEEDS_ROOM,    /* The view has no room for the edit, so the replica is asked for its current sums. */
+    EDIT_NEEDS_TURN,    /* The edit starts a rewrite again, so the calls go first that wait for the last rewrite. */
+    EDIT_IS_READY,
+};
+
+struct edit_request {
+    struct fuse_file_info fi;
+    struct edit edit; /* Its bytes are borrowed. */
+    enum edit_step step;
+    /* Makes the edit and replies. It takes over the handle's lock and reference. */
+    void (*make)(fuse_req_t req, struct handle *handle, const struct edit_request *request);
+    /* These arguments are for `make`. */
+    int mode;          /* The mode of a FALLOCATE, or the fields of a SETATTR. */
+    uint64_t from, to; /* The range of a FALLOCATE. */
+    struct stat attr;
+};
+
+/* Calls request->make, now or in another thread, or replies with an error. The caller holds no lock. */
+void edit_request_run(fuse_req_t req, struct edit_request *request);
+
+#endif

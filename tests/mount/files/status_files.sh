@@ -1,0 +1,22 @@
+#!/bin/bash
+# A daemon keeps its status file open. Both hosts read whole versions, and other calls keep their pace. A job's standard output
+# stays open too, and must not hold up the next job. The cases are in status_files.py.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+start_pactd
+start_mount "$WORK/a" -o session_timeout=300s,commit=300ms
+start_mount "$WORK/b" -o session_timeout=300s
+play() { python3 -B "$(dirname "$0")/status_files.py" "$1" "$WORK/a" "$WORK/b" "${@:2}"; }
+
+for way in seek truncate header; do
+    check "rewrites by $way are whole, with pauses" play whole $way 0.047
+    check "and without pauses" play whole $way 0
+done
+timed check "a mkdir does not wait for a finished rewrite" play names_keep_pace
+for stream in 1 2; do timed check "a silent descriptor $stream holds up no O_TRUNC" play silent_stream $stream; done
+
+stop_mount "$WORK/a"
+stop_mount "$WORK/b"
+stop_pactd
+finish
