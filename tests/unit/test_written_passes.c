@@ -121,6 +121,19 @@ static void an_announcement_does_not_wait_for_a_change_in_place(void **unused)
     assert_commit_after(0, "10001000");
 }
 
+static void a_second_rewrite_in_a_first_version_gets_its_own_time(void **unused)
+{
+    (void)unused;
+    struct descriptor *fd = open_writer(PARENT);
+    put_at(fd, 0, "11111111");
+    world_announce(STRANGER, (struct announcement){0});
+    world_pass(90, true);
+    put_at(fd, 0, "2222");
+    world_pass(15, true);
+    put_at(fd, 4, "2222");
+    assert_commit_after(20, "22222222");
+}
+
 static void a_slow_writer_gets_a_longer_pause(void **unused)
 {
     (void)unused;
@@ -200,6 +213,7 @@ int main(void)
         CASE(repeated_truncations_are_committed),
         CASE(an_announcement_waits_for_a_pause_or_100_ms),
         CASE(an_announcement_does_not_wait_for_a_change_in_place),
+        CASE(a_second_rewrite_in_a_first_version_gets_its_own_time),
         CASE(a_slow_writer_gets_a_longer_pause),
         CASE(a_header_belongs_to_its_data),
         CASE(waiting_calls_go_before_the_next_rewrite),

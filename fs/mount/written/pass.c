@@ -37,7 +37,7 @@ bool pass_finish_before(struct written *written, struct descriptor *writer, stru
 }
 
 /* A slow writer pauses inside its passes. Only a truncation shows for certain how long a pass took, because a write at
- * offset 0 may be a header. A pass whose first version an announcement waits for gets no more time than the last. */
+ * offset 0 may be a header. */
 static void start_pass(struct written *written, struct descriptor *writer, bool truncates)
 {
     struct pass *pass = &writer->bookmark->pass;
@@ -45,8 +45,7 @@ static void start_pass(struct written *written, struct descriptor *writer, bool 
     pass->slack_ms = 2 * (uint32_t)number_min(took_ms, REWRITE_WAIT_MS);
     pass->truncated_ms = truncates ? written->now_ms : 0;
     pass->end = 0;
-    if (!pending_of(writer)->waiter_count)
-        pass->began_ms = written->now_ms;
+    pass->began_ms = written->now_ms;
     pass_enter(writer, truncates ? PASS_TRUNCATED : PASS_OVERWRITES);
 }
 

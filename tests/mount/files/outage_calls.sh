@@ -12,6 +12,7 @@ start_pactd
 start_mount "$b" -o $patient
 mkdir -p "$b"/{logs,signals/{handled,killed}} "$b"/large/{1..400}
 echo cached >"$b/config"
+noise 4000 | tee "$b"/large/{1..400}/file >/dev/null # This is more than a mount reads ahead.
 noise 200000 | tee "$b"/logs/{0..11} >/dev/null
 stop_mount "$b"
 start_mount "$a" -o $patient

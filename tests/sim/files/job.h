@@ -60,6 +60,7 @@ struct job {
     uint32_t tag, word;
     struct node_stat stat;
     union {
+        uint64_t ends_us; /* When a daemon stops. */
         struct {
             unsigned which;
             uint64_t session, lock_id; /* From the entry that has granted the lock. */

@@ -362,7 +362,7 @@ const struct program_text publish_text = {"fresh", publish_steps, NULL};
 
 static int provide_status(struct job *job)
 {
-    job->rounds = (unsigned)pick_between(job->cluster, 5, 40);
+    job->ends_us = job->cluster->now_us + pick(job->cluster, 2500 * MS);
     return call_provide(job->task, job->name, 0644, (struct bytes){0});
 }
 
@@ -391,7 +391,7 @@ static int continue_status(struct job *job)
     if (code == ERR_OK)
         record->closed_us = job->cluster->now_us;
     job->pause_us = spread(job->cluster, 100 * MS);
-    job->next -= --job->rounds ? 2 : 0;
+    job->next -= job->cluster->now_us < job->ends_us ? 2 : 0;
     return code;
 }
 
