@@ -21,8 +21,12 @@ timed check "twelve edits wait for their content, and a cached file stays readab
 
 cat "$b/config" >/dev/null
 ls {"$a","$b"}/large "$a"/signals/{handled,killed} >/dev/null
+(pid=$BASHPID && mkdir "$a/{owner=$pid}owned" && exec sleep 1000) &
+owner=$!
+eventually test -d "$a/owned" || fail "nothing is owned"
 timed check "a signal with a handler fails no call, and a later fatal one ends the wait" play signals
 kill_hard "$PACTD_PID" 2>/dev/null
+kill_hard $owner 2>/dev/null
 for mnt in "$a" "$b"; do
     cd "$mnt" || fail "the mount does not answer"
     for command in 'cat config' 'df .' 'stat -f config' 'getconf NAME_MAX .' 'ls -l large' 'cat .pact/stat' 'getfattr -d config' \
@@ -34,6 +38,7 @@ done
 cd /
 
 start_pactd
+check "a node whose owner has ended meanwhile is removed afterwards" eventually test ! -e "$a/owned"
 stop_mount "$a"
 stop_mount "$b"
 stop_pactd
