@@ -189,12 +189,14 @@ static void do_write(void)
         write_version(fd, path);
 }
 
+/* The creator writes nothing. Creation never truncates, so its write would be a change in place, which mixes with
+ * another process's rewrite as on a local disk. */
 static void do_create(void)
 {
     const char *path = some_path();
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0644);
     if (ended(CREATE, path, fd))
-        write_version(fd, path);
+        ended(CLOSE, path, close(fd));
 }
 
 static void do_append(void)
