@@ -45,17 +45,26 @@ struct loss_line {
     char name[LIMIT_NAME_BYTES + 1];
 };
 
-/* The caller frees the result. A mount that stops may have no tree any more. */
+/* The names that the kernel has looked up may be out of date, and may even form a circle. The caller frees the result.
+ */
+static char *looked_up_path(const struct loss_line *line)
+{
+    char name[LIMIT_NAME_BYTES + 1], *path = mem_format("/%s", line->name);
+    for (uint64_t id = line->parent; id && id != line->mount->root && strlen(path) <= SHOWN_PATH_BYTES;) {
+        id = inodes_found_as(line->mount->inodes, id, name);
+        char *longer = mem_format("/%s%s", id ? name : "...", path);
+        free(path);
+        path = longer;
+    }
+    return path;
+}
+
+/* A mount that stops may have no tree any more. The caller frees the result. */
 static char *lost_path(const struct loss_line *line, bool has_tree)
 {
     struct route route = {0};
-    char *path;
-    if (has_tree && route_find(line->mount, line->id, 0, &route))
-        path = mem_format("/%s", route.path);
-    else if (has_tree && route_find(line->mount, line->parent, 0, &route))
-        path = mem_format("/%s/%s", route.path, line->name);
-    else
-        path = mem_format("%s/%s", line->parent == line->mount->root ? "" : "...", line->name);
+    char *path =
+        has_tree && route_find(line->mount, line->id, 0, &route) ? mem_format("/%s", route.path) : looked_up_path(line);
     route_clear(&route);
     return path;
 }
