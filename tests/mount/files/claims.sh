@@ -17,7 +17,7 @@ start_mount "$b" -o "$patient,key=$WORK/jobs.key,memory=512K"
 count=${COUNT:-$(repeated 10000)}
 claim files "$count" >"$WORK/out" 2>&1 &
 workers=$!
-has_reached() { ctl stat "/jobs/files/claimed/$1" || has_exited $workers; }
+has_reached() { ctl stat "/jobs/files/claimed/$1" || has_exited "$workers"; }
 for ((job = count / 10, kills = 0; job < count; job += count / 5)); do
     PATIENCE=300 eventually has_reached $job || fail "job $job is not claimed"
     has_exited $workers && break
