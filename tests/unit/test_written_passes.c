@@ -193,6 +193,28 @@ static void only_a_truncation_passes_a_silent_stream(void **unused)
     assert_wait_of(VISIT_LOOKS, 1000 - 100);
 }
 
+static void a_reader_that_waits_at_the_end_enters_no_other_version(void **unused)
+{
+    (void)unused;
+    struct descriptor *reader = world_open_at(&world.fds[STRANGER], world.files, STRANGER, READ);
+    struct descriptor *fd = open_writer(PARENT);
+    struct visit visit = visit_of(VISIT_LOOKS);
+    struct data *data;
+    for (uint64_t offset = 0; offset <= 8; offset += 8) {
+        assert_int_equal(written_read(machine, reader, &visit, offset, 8, &data), ERR_OK);
+        data_unref(data);
+    }
+    world_empty(fd, PARENT);
+    put_at(fd, 0, "........");
+    assert_int_equal(written_read(machine, reader, &visit, 8, 8, &data), ERR_BUSY);
+    world_flush(fd);
+    world_answer(ERR_OK);
+    world_replace_remotely(world.files, "a longer version");
+    assert_int_equal(written_read(machine, reader, &visit, 8, 8, &data), ERR_OK);
+    assert_int_equal(data_size(data), 8);
+    data_unref(data);
+}
+
 static void an_open_waits_3_seconds_for_a_commit(void **unused)
 {
     (void)unused;
@@ -219,6 +241,7 @@ int main(void)
         CASE(waiting_calls_go_before_the_next_rewrite),
         CASE(a_new_worker_knows_that_the_descriptor_stays_open),
         CASE(only_a_truncation_passes_a_silent_stream),
+        CASE(a_reader_that_waits_at_the_end_enters_no_other_version),
         CASE(an_open_waits_3_seconds_for_a_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -204,8 +204,13 @@ int written_read(struct written *written, struct descriptor *descriptor, struct 
     }
     if (is_seek(descriptor->bookmark, offset))
         reader_end_scan(written, descriptor);
-    if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, family, offset))
+    if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, family, offset)) {
+        /* After a wait, the newest version may no longer begin with the bytes that the reader has got. */
+        visit->kind = VISIT_LOOKS;
+        if (offset && reader_must_wait(written, descriptor, visit))
+            return ERR_BUSY;
         reader_move_on(written, descriptor);
+    }
     if (!keeps_old(descriptor) && enter_newest(written, descriptor, visit, offset) != ERR_OK)
         return ERR_BUSY;
     if (!descriptor->generation && offset < descriptor->bookmark->size)
