@@ -208,11 +208,14 @@ static void a_reader_that_waits_at_the_end_enters_no_other_version(void **unused
     put_at(fd, 0, "........");
     assert_int_equal(written_read(machine, reader, &visit, 8, 8, &data), ERR_BUSY);
     world_flush(fd);
-    world_answer(ERR_OK);
-    world_replace_remotely(world.files, "a longer version");
+    world_empty(fd, PARENT);
+    put_at(fd, 0, "a longer version");
+    world_flush(fd);
     assert_int_equal(written_read(machine, reader, &visit, 8, 8, &data), ERR_OK);
     assert_int_equal(data_size(data), 8);
     data_unref(data);
+    world_answer(ERR_OK);
+    world_answer(ERR_OK);
 }
 
 static void an_open_waits_3_seconds_for_a_commit(void **unused)
