@@ -111,9 +111,29 @@ static void base_next_to_a_truncation(void **state)
     assert_true(before > 0); /* the case in question was there */
 }
 
+/* For some `first`, the first truncation opens a segment, whose index then names the truncated entry. */
+static void end_is_never_a_truncated_entry(void **state)
+{
+    (void)state;
+    for (uint32_t first = 2; first <= FIRST_MAX; first++) {
+        struct simdisk *sim = simdisk_new();
+        struct disk disk;
+        struct store *store = open_store(sim, &disk);
+        append(store, 1, 1, first);
+        for (uint32_t counter = first - 1; counter <= first; counter++) {
+            assert_int_equal(store_truncate(store, zxid(1, counter)), ERR_OK);
+            assert_int_equal(store_last_zxid(store), zxid(1, first - 1));
+            append(store, 2, 1, 1);
+        }
+        store_close(store);
+        simdisk_free(sim);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(base_is_never_a_truncated_entry),
-                                       cmocka_unit_test(base_next_to_a_truncation)};
+                                       cmocka_unit_test(base_next_to_a_truncation),
+                                       cmocka_unit_test(end_is_never_a_truncated_entry)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
