@@ -30,3 +30,12 @@ bool early_may_commit(const struct zab *zab, const struct peer *peer)
     tally.peers[peer - zab->peers] = 1;
     return quorum_in_force(zab, &tally) > 0 || ZAB_BUG(EARLY_IN_MINORITY);
 }
+
+/* A later leader needs the promise of one of the two. The follower had given none when it asked, and this replica has
+ * given none until now. So nothing had been committed elsewhere when the follower asked. */
+bool zab_is_quorum_with(struct zab *zab, uint32_t follower)
+{
+    const struct peer *peer = peer_of(zab, follower);
+    return zab->role == ZAB_LEADING && zab->phase == ZAB_BROADCAST && peer != NULL &&
+           (early_may_commit(zab, peer) || ZAB_BUG(ASKER_IN_MINORITY));
+}

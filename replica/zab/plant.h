@@ -29,6 +29,7 @@ enum zab_bug {
     BUG_EARLY_IN_MINORITY,    /* a follower gets an early COMMIT although it is no quorum with the leader */
     BUG_EARLY_IN_CHANGE,      /* an early COMMIT is sent while the list of voters changes */
     BUG_BARRIER_AT_COMMIT,    /* a barrier leaves out what only a follower knows to be committed */
+    BUG_ASKER_IN_MINORITY,    /* A follower confirms its own question although it is no quorum with the leader. */
     BUG_SLOW_LEADER_STAYS,    /* a leader with a slow disk or slow links does not resign */
     BUG_NO_TIME_FOR_DISKS,    /* a replica that waits for its disk sends no beacons */
     BUG_REMEMBERED_STALL,     /* the last sync lengthens the timeouts */

@@ -235,6 +235,9 @@ uint64_t zab_committed(const struct zab *zab); /* ≤ durable: what ZAB_COMMITTE
 /* Of the leader: no replica has applied more than this. It may be ahead of zab_committed (early.c). Of a follower: the
  * leader's commit point, as far as it is known. */
 uint64_t zab_shown(const struct zab *zab);
+/* Returns whether this replica leads, and is a quorum together with that follower. A question for the commit point that
+ * has just come from the follower then needs no ZAB_BARRIER. */
+bool zab_is_quorum_with(struct zab *zab, uint32_t follower);
 bool zab_voter(const struct zab *zab);
 bool zab_listed(const struct zab *zab); /* the list of voters has this replica, with its data directory */
 /* Of a follower that has not acknowledged its leader yet: how many entries it lacks for that, at least. */

@@ -41,6 +41,8 @@ function(sim_test name)
   set_tests_properties(sim.${name} PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 endfunction()
 sim_test(seeds --seeds 1:40)
+# A leader and one follower of five are cut off, and must confirm no fresh read.
+sim_test(desertion --replicas 5 --faults 1048576 --no-files --seeds 1:24)
 # With this seed, a restarted follower reports its digest before its last entry is committed.
 sim_test(uncommitted_digest --seed 1798618860752)
 # With this seed, a new worker fetches an open file of a large directory.

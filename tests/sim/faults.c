@@ -228,6 +228,20 @@ static void rotate(struct cluster *cluster)
     later(cluster, run_rotate, 0, 0, behind, pick_between(cluster, 300, 2500) * MS);
 }
 
+/* Two replicas are cut off. Only the others see their links break, so a leader among the two still leads while the
+ * others elect its successor. */
+static void desert(struct cluster *cluster)
+{
+    const unsigned count = cluster->server_count, first = index_of(victim(cluster));
+    const unsigned pair = 1u << first | 1u << (first + 1) % count;
+    trace(cluster, "fault: desertion");
+    split(cluster, pair, true, true);
+    for (unsigned left = 0; left < count; left++)
+        for (unsigned other = 0; other < count; other++)
+            if ((pair >> left & 1) && !(pair >> other & 1) && network_up(cluster, other, left))
+                network_lose(cluster, other, left);
+}
+
 static void trouble_network(struct cluster *cluster, enum fault fault)
 {
     unsigned count = cluster->server_count, from = index_of(victim(cluster));
@@ -391,6 +405,8 @@ static void run_fault(struct cluster *cluster, struct event *event)
         fault = (fault + 1) % FAULTS;
     if (faults->enabled[fault])
         trouble(cluster, (enum fault)fault);
+    if (cluster->options.faults >> DESERTION & 1)
+        desert(cluster);
     event_add(cluster, *event, spread(cluster, faults->pace_us));
 }
 

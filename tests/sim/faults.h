@@ -29,6 +29,7 @@ enum fault {
     MOUNT_CUT,
     MOUNT_END,
     FAULTS,
+    DESERTION = FAULTS, /* No seed chooses this one. A run has it only on request. */
 };
 
 struct faults *faults_new(struct cluster *cluster); /* also switches the servers on */

@@ -182,7 +182,7 @@ static bool parse_option(struct run *run, int option)
         return true;
     case 'F':
         run->options.faults = (uint32_t)strtoul(optarg, NULL, 0);
-        return run->options.faults != 0 && run->options.faults < 1u << FAULTS;
+        return run->options.faults != 0 && run->options.faults < 2u << DESERTION;
     case 'T':
         run->options.session_ms = (uint32_t)strtoul(optarg, NULL, 10);
         return run->options.session_ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && run->options.session_ms <= 8000;

@@ -67,6 +67,7 @@ static const struct bug bugs[] = {
     {ZAB(EARLY_IN_MINORITY, "Durability"), .run.servers = 5},
     {ZAB(EARLY_IN_CHANGE, "Durability"), .run = {.members = true, .servers = 3}},
     {ZAB(BARRIER_AT_COMMIT, "Sync"), .run = {.faults = F(CLOG), .servers = 3}},
+    {ZAB(ASKER_IN_MINORITY, "Sync"), .run = {.faults = F(DESERTION), .servers = 5}},
     {ZAB(SLOW_LEADER_STAYS, "Bound"), .run.slow = SLOW_MINORITY},
     {ZAB(NO_TIME_FOR_DISKS, "Elected"), .run.slow = SLOW_DISKS},
     {ZAB(ONLY_WHOLE_ENTRIES, "CatchUp"), .run.slow = SLOW_MEMBER},

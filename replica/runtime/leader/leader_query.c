@@ -27,7 +27,6 @@ static struct leader_query *add(struct replica *replica, enum leader_query_kind 
     query->attachment = attachment;
     DL_APPEND(queries->list, query);
     queries->count++;
-    queries->fresh |= kind != LEADER_QUERY_HEARTBEAT;
     return query;
 }
 
@@ -72,6 +71,7 @@ void leader_query_level(struct replica *replica, struct attachment *attachment, 
         return;
     query->id = id;
     query->answer = answer;
+    replica->leader.queries.fresh = true;
 }
 
 uint64_t leader_query_shared_level(struct replica *replica, leader_query_answer *answer)
@@ -94,6 +94,7 @@ void leader_query_sessions(struct replica *replica, uint32_t peer, const struct 
     query->tag = heartbeats->tag;
     query->sessions = mem_copy(heartbeats->sessions, heartbeats->count * sizeof *query->sessions);
     query->session_count = heartbeats->count;
+    replica->leader.queries.fresh = true;
 }
 
 void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag)
@@ -103,6 +104,12 @@ void leader_query_barrier(struct replica *replica, uint32_t peer, uint64_t tag)
         return;
     query->peer = peer;
     query->tag = tag;
+    if (zab_is_quorum_with(replica->ensemble.zab, peer)) {
+        query->token = ++replica->leader.queries.last_token;
+        leader_queries_led(replica, query->token, zab_shown(replica->ensemble.zab));
+    } else {
+        replica->leader.queries.fresh = true;
+    }
 }
 
 /* --- asking --- */
@@ -281,7 +288,7 @@ static void end(struct leader_query *query)
     free(query);
 }
 
-/* The zxids of the confirmed queries ascend along the list. */
+/* A query that needed no barrier may follow one with a later zxid, and then waits for that commit too. */
 static void answer_committed(struct replica *replica)
 {
     struct leader_queries *queries = &replica->leader.queries;
@@ -308,7 +315,7 @@ static void await_commit(struct leader_queries *queries, uint64_t token, uint64_
             continue;
         query->token = TOKEN_CONFIRMED;
         query->zxid = zxid;
-        if (queries->awaited_zxid == 0)
+        if (queries->awaited_zxid == 0 || zxid < queries->awaited_zxid)
             queries->awaited_zxid = zxid;
     }
 }

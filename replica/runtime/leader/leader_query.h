@@ -5,6 +5,9 @@
  * The queries of one turn are sent together. If this replica leads, it uses one barrier of Zab. Otherwise it sends one
  * message to the leader. After a change of leader all queries are repeated, and followers resend their own.
  *
+ * A follower that is a quorum with the leader confirms its own question for the commit point, so that question needs no
+ * barrier. A heartbeat always takes a barrier, and only the answer to a heartbeat lengthens a lease.
+ *
  * A follower may have shown entries that the leader has not committed yet (replica/zab/early.c). The commit point is
  * given only when it includes those entries. Heartbeats do not wait for them.
  */
