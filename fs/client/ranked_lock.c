@@ -47,6 +47,11 @@ void thread_serves_kernel(void)
     serves_kernel = true;
 }
 
+bool thread_is_serving_kernel(void)
+{
+    return serves_kernel;
+}
+
 /* The conditions of these locks wait for a RELEASE to arrive, or for a system call of the mount's own threads. */
 static bool awaits_only_kernel(enum lock_rank rank)
 {

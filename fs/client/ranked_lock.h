@@ -12,6 +12,7 @@
 #define PACT_CLIENT_RANKED_LOCK_H
 
 #include <pthread.h>
+#include <stdbool.h>
 
 /* X(name, what the lock protects) */
 #define LOCK_RANKS(X)                                                                                                  \
@@ -50,6 +51,7 @@
     X(EXPIRY, "the queue of names that the kernel must drop")                                                          \
     X(WRITEBACK, "the time of the next commit")                                                                        \
     X(ORIGINS, "the opens whose path is not confirmed")                                                                \
+    X(TURNS, "the directories whose events are behind")                                                                \
     X(GETOPT, "the state of getopt(3) while a transaction is parsed")
 
 enum lock_rank {
@@ -67,6 +69,7 @@ void rank_release(enum lock_rank rank);
 void rank_assert_none(void);
 /* Puts the calling thread under rule 4. */
 void thread_serves_kernel(void);
+bool thread_is_serving_kernel(void);
 
 struct mutex {
     pthread_mutex_t raw;

@@ -265,9 +265,13 @@
 #define LIMIT_REMOVED_BYTES   (32u * MIB)  /* content of removed files that the kernel knows and nobody has open */
 #define LIMIT_VERSIONS        262144u      /* file versions and directory names that the kernel has with -o versions */
 #define LIMIT_GHOSTS          65536u       /* pending changes to announce */
-#define LIMIT_HOLDERS         16384u       /* processes that hold a lock, or own or made an ephemeral, of one mount */
-#define LIMIT_CLAIMS          64u          /* locks and nodes of one process by which its successor can lift a fence */
-#define LIMIT_THREAD_DISTANCE 4096         /* ids that are tried to find the process of a thread that /proc hides */
+#define LIMIT_EVENTS_BEHIND   32u    /* with this many events waiting in a directory, its local writers wait too */
+#define LIMIT_TURN_WAIT_MS    500u   /* the longest such wait of one call */
+#define LIMIT_CROWDED         64u    /* directories whose writers wait so */
+#define LIMIT_CROWDED_WRITERS 256u   /* writers that are known to have waited already */
+#define LIMIT_HOLDERS         16384u /* processes that hold a lock, or own or made an ephemeral, of one mount */
+#define LIMIT_CLAIMS          64u    /* locks and nodes of one process by which its successor can lift a fence */
+#define LIMIT_THREAD_DISTANCE 4096   /* ids that are tried to find the process of a thread that /proc hides */
 #define OVERDUE_WAIT_MS       20  /* a call that may hold a directory's lock waits this long for its names to expire */
 #define LIMIT_PAGE_THREADS    16u /* threads that drop cached pages, each of which a truncation can hold up */
 #define LIMIT_INHERITED_S     2u  /* the time to find the processes that inherited a lost lock */

@@ -77,22 +77,32 @@ static char *check_create(const struct op_create *op, const char *path)
     return NULL;
 }
 
-static char *parse_create(int count, char **words, struct request *request, bool *parents)
+static bool parse_pid(const char *text, int32_t *pid)
+{
+    int64_t number;
+    if (!parse_number(text, &number) || number == 0 || number > INT32_MAX)
+        return false;
+    *pid = (int32_t)number;
+    return true;
+}
+
+static char *parse_create(int count, char **words, struct request *request, struct create_options more)
 {
     struct op_create *op = &request->create;
     bool directory = false;
     *request = (struct request){.kind = OP_CREATE};
-    for (int c; (c = option_next(count, words, parents != NULL ? "+dsect:p" : "+dsect:", NULL)) != -1;) {
+    const char *letters = more.parents != NULL ? "+dsect:p" : more.owner != NULL ? "+dsect:o:" : "+dsect:";
+    for (int c; (c = option_next(count, words, letters, NULL)) != -1;) {
         if (c == 'd')
             directory = true;
         else if (c == 's')
             op->lifetime.sequential = true;
-        else if (c == 'e')
+        else if (c == 'e' || (c == 'o' && more.owner != NULL && parse_pid(optarg, more.owner)))
             op->lifetime.ephemeral = true;
         else if (c == 'c')
             op->lifetime.container = true;
-        else if (c == 'p' && parents != NULL)
-            *parents = true;
+        else if (c == 'p' && more.parents != NULL)
+            *more.parents = true;
         else if (c != 't' || duration_parse(optarg, strlen(optarg), &op->lifetime.ttl_ms) != ERR_OK)
             return option_refusal(words[0]);
     }
@@ -166,12 +176,12 @@ static char *parse_check(int count, char **words, struct request *request)
     return wrong;
 }
 
-char *parse_request(int count, char **words, struct request *request, struct edit *edits, bool *parents)
+char *parse_request(int count, char **words, struct request *request, struct edit *edits, struct create_options more)
 {
     optind = 0; /* begin anew */
     opterr = 0;
     if (strcmp(words[0], "create") == 0)
-        return parse_create(count, words, request, parents);
+        return parse_create(count, words, request, more);
     if (strcmp(words[0], "set") == 0)
         return parse_set(count, words, request, edits);
     if (strcmp(words[0], "rm") == 0)

@@ -20,21 +20,28 @@ bool parse_number(const char *text, int64_t *number); /* 0 … INT64_MAX */
 char *created_path(struct where at, const char *name);
 /* Refuses an empty path, which usually comes from an unset shell variable. */
 char *path_refusal(const char *path);
-/* Parses a create, set, rm or check; words[0] is the command. `edits` has room for two. *parents is set by create -p,
- * which is refused if `parents` is NULL. A value of "-" is returned unchanged. `optind` is the path's index then. */
-char *parse_request(int count, char **words, struct request *request, struct edit *edits, bool *parents);
+/* The options of create that a request cannot express. An option is refused if its pointer is NULL. */
+struct create_options {
+    bool *parents;  /* -p */
+    int32_t *owner; /* -o PID */
+};
+/* Parses a create, set, rm or check; words[0] is the command. `edits` has room for two. A value of "-" is returned
+ * unchanged. `optind` is the path's index then. */
+char *parse_request(int count, char **words, struct request *request, struct edit *edits, struct create_options more);
 
 /* --- words.c --- */
 
+#define NUL_REFUSAL "only a value can have a NUL byte"
 enum { LIMIT_WORDS = 16 };
 struct words {
     char *list[LIMIT_WORDS + 1]; /* They point into the line, and NULL follows the last. */
     int count;
+    size_t last_len;     /* The length of the last word, which is the only one that may contain NUL bytes. */
     const char *comment; /* the text after the #, or NULL */
 };
-/* Splits a line in place, with the quotes, backslashes and comments of a shell. Nothing is expanded. A quote or a
- * backslash that looks like a part of the value is refused, where a shell would drop it. Returns NULL, or a static
- * error message. */
+/* Splits a line in place, with the quotes, backslashes and comments of a shell, and with $'…' at the start of a word.
+ * Nothing is expanded. A quote or a backslash that looks like a part of the value is refused, where a shell would drop
+ * it. Returns NULL, or a static error message. */
 const char *words_split(char *line, struct words *words);
 
 /* --- options.c --- */

@@ -18,6 +18,7 @@ static const struct {
     const char *command, *option, *accepts;
 } values[] = {
     {"create", "-t", "a duration, such as 30s"},
+    {"create", "-o", "a process ID"},
     {NULL, "-t", "a duration from 1s to 300s"},
     {NULL, "-w", "a number of seconds"},
     {NULL, "-E", "an exit status from 0 to 255"},

@@ -32,10 +32,11 @@ static void note_made(struct txn *txn, size_t beside, struct bytes name)
 {
     for (size_t i = 0; i < txn->count; i++) {
         const struct request *op = &txn->ops[i];
-        if (op->kind != OP_CREATE || txn->made[i] != NULL || !is_beside(op, &txn->ops[beside]) || !can_make(op, name))
+        if (op->kind != OP_CREATE || txn->lines[i].made != NULL || !is_beside(op, &txn->ops[beside]) ||
+            !can_make(op, name))
             continue;
         if (txn_is_numbered(op))
-            txn->made[i] = mem_text(name.at);
+            txn->lines[i].made = mem_text(name.at);
         return;
     }
 }
@@ -85,13 +86,13 @@ static bool learn_beside(struct txn *txn, size_t beside, txn_lister *list, void 
             note_made(txn, beside, bytes_of_text(names.list[i]));
         free(names.list[i]);
     }
-    return txn->made[beside] != NULL;
+    return txn->lines[beside].made != NULL;
 }
 
 bool txn_learn_names(struct txn *txn, txn_lister *list, void *arg)
 {
     for (size_t i = 0; i < txn->count; i++)
-        if (txn_is_numbered(&txn->ops[i]) && txn->made[i] == NULL && !learn_beside(txn, i, list, arg))
+        if (txn_is_numbered(&txn->ops[i]) && txn->lines[i].made == NULL && !learn_beside(txn, i, list, arg))
             return false;
     return true;
 }
@@ -99,7 +100,7 @@ bool txn_learn_names(struct txn *txn, txn_lister *list, void *arg)
 char *txn_created_path(const struct txn *txn, size_t index)
 {
     const struct where at = txn->ops[index].create.at;
-    if (txn->made[index] != NULL)
-        return created_path(at, txn->made[index]);
+    if (txn->lines[index].made != NULL)
+        return created_path(at, txn->lines[index].made);
     return mem_format("/%.*s", (int)at.path.len, (const char *)at.path.at);
 }

@@ -1,3 +1,5 @@
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "fs/client/txn/operation.h"
@@ -40,6 +42,47 @@ static const char *take_escaped(struct copy *copy)
     return NULL;
 }
 
+/* Copies the byte that up to `most` digits stand for. */
+static bool take_code(struct copy *copy, const char *digits, size_t most, int base)
+{
+    char number[4] = "";
+    for (size_t len = 0; len < most && is_one_of(*copy->from, digits); len++)
+        number[len] = *copy->from++;
+    const unsigned long code = strtoul(number, NULL, base);
+    *copy->to++ = (char)code;
+    return number[0] != '\0' && code <= UCHAR_MAX;
+}
+
+/* Copies the byte that the text after a backslash stands for. */
+static bool take_sequence(struct copy *copy)
+{
+    static const char letters[] = "abeEfnrtv\\'\"?", bytes[] = "\a\b\033\033\f\n\r\t\v\\'\"?";
+    if (is_one_of(*copy->from, letters)) {
+        *copy->to++ = bytes[strchr(letters, *copy->from++) - letters];
+        return true;
+    }
+    if (*copy->from != 'x')
+        return take_code(copy, "01234567", 3, 8);
+    copy->from++;
+    return take_code(copy, "0123456789abcdefABCDEF", 2, 16);
+}
+
+/* Copies the text of $'…', which is how bash's printf %q writes control characters. */
+static const char *take_dollar_quoted(struct copy *copy)
+{
+    for (copy->from += 2; *copy->from != '\'';) {
+        const char letter = *copy->from++;
+        if (letter == '\0')
+            return "an open quote";
+        if (letter != '\\')
+            *copy->to++ = letter;
+        else if (!take_sequence(copy))
+            return "an unknown escape in $'...': write the byte as x and two hex digits after the backslash";
+    }
+    copy->from++;
+    return *copy->from == '\0' || is_one_of(*copy->from, BLANKS) ? NULL : "text follows $'...': quote the whole word";
+}
+
 /* A path may have quotes around one of its names. In other words, such as {"a":1}, quotes are likely to be data. */
 static const char *take_word(struct copy *copy)
 {
@@ -72,10 +115,13 @@ const char *words_split(char *line, struct words *words)
             return NULL;
         if (words->count == LIMIT_WORDS)
             return "too many words: put a value with blanks in quotes";
-        words->list[words->count++] = copy.to;
-        const char *wrong = take_word(&copy);
+        if (words->count > 0 && strlen(words->list[words->count - 1]) < words->last_len)
+            return NUL_REFUSAL;
+        const char *word = words->list[words->count++] = copy.to;
+        const char *wrong = strncmp(copy.from, "$'", 2) == 0 ? take_dollar_quoted(&copy) : take_word(&copy);
         if (wrong != NULL)
             return wrong;
+        words->last_len = (size_t)(copy.to - word);
         copy.from += *copy.from != '\0';
         *copy.to++ = '\0';
     }

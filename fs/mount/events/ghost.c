@@ -226,6 +226,16 @@ static void announce(struct ghosts *ghosts, push_function *to_queue, const struc
     mutex_unlock(&ghosts->lock);
 }
 
+struct ghost_lane ghosts_lane(struct ghosts *ghosts, uint64_t directory)
+{
+    if (!ghosts)
+        return (struct ghost_lane){0};
+    mutex_lock(&ghosts->lock);
+    const struct ghost_lane lane = ghost_queue_lane(ghosts->queue, directory);
+    mutex_unlock(&ghosts->lock);
+    return lane;
+}
+
 void ghosts_begin(struct ghosts *ghosts)
 {
     mutex_lock(&ghosts->lock);

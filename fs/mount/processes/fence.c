@@ -135,7 +135,7 @@ struct newcomers {
 static bool is_regained(struct mount *mount, const struct newcomers *newcomers, uint64_t lost, uint64_t asked)
 {
     for (size_t i = 0; lost && i < newcomers->count; i++)
-        if (claims_are_alike(lost, asked) || holders_have_claim(mount, newcomers->pids[i], lost))
+        if (asked == CLAIM_ANY || claims_are_alike(lost, asked) || holders_have_claim(mount, newcomers->pids[i], lost))
             return true;
     return false;
 }

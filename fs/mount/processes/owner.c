@@ -9,6 +9,7 @@
 
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
@@ -84,6 +85,7 @@ static struct handover_owned *note_owned(struct owners *owners, uint64_t id, pid
     struct handover_owned *left = &owners->handover->owned[owners->free[--owners->free_count]];
     left->pid = pid;
     left->stays = stays;
+    left->has_numbered = owning->has_numbered;
     left->identity = identity;
     left->claim = owning->claim;
     left->leader = owning->leader;
@@ -431,29 +433,88 @@ static bool gave_life(struct mount *mount, const struct owning *owning, const st
     return stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
 }
 
-/* If a rename gave the node to another process, that process becomes its only owner. */
-void owner_settle(struct mount *mount, struct owning *owning, const struct result *result)
+/* Uses up one ASKS. If a rename gave the node to another process, that process becomes its only owner. */
+static void assign_node(struct mount *mount, const struct owning *noted, uint64_t id)
 {
     struct owners *owners = mount->owners;
-    struct owning noted = *owning, before = {0};
-    uint64_t id = result->id, identity;
-    if (!noted.key)
-        return;
-    owning->key = 0;
-    if (!gave_life(mount, &noted, result)) {
-        holders_drop(mount, noted.key, ASKS, 0);
-        return;
-    }
-    holders_turn(mount, noted.key, holding_of(noted.stays), noted.claim);
-    pid_t pid = holders_process(mount, noted.key, &identity);
+    struct owning before = {0};
+    uint64_t identity = 0;
+    holders_turn(mount, noted->key, holding_of(noted->stays), noted->claim);
+    pid_t pid = holders_process(mount, noted->key, &identity);
     mutex_lock(&owners->lock);
     struct owned *old = owned_find(owners, id);
     if (old)
         before = owned_take_out(owners, old);
-    owned_add(owners, &noted, id, note_owned(owners, id, pid, identity, &noted));
+    owned_add(owners, noted, id, note_owned(owners, id, pid, identity, noted));
     mutex_unlock(&owners->lock);
     drop_owning(mount, &before);
-    if (!holders_alive(mount, noted.key))
+}
+
+/* --- from transactions --- */
+
+void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag, uint32_t count, bool has_numbered)
+{
+    uint64_t identity = 0;
+    if (!owning->key)
+        return;
+    owning->expected = count;
+    owning->has_numbered = has_numbered;
+    const pid_t pid = holders_process(mount, owning->key, &identity);
+    mutex_lock(&mount->owners->lock);
+    owning->left = note_owned(mount->owners, HANDOVER_EXPECTED | tag, pid, identity, owning);
+    mutex_unlock(&mount->owners->lock);
+}
+
+struct made_nodes {
+    const struct state *state;
+    const struct owning *owning;
+    uint64_t zxid;
+    size_t count;
+    uint64_t ids[LIMIT_MULTI_OPS], claims[LIMIT_MULTI_OPS];
+};
+
+static bool add_if_made(void *arg, uint64_t id)
+{
+    struct made_nodes *made = arg;
+    struct node_stat stat;
+    const struct node *node = state_node(made->state, id);
+    node_stat(node, &stat);
+    if (stat.czxid == made->zxid) {
+        made->ids[made->count] = id;
+        made->claims[made->count++] = claim_of_made(node, made->owning->has_numbered);
+    }
+    return made->count < made->owning->expected;
+}
+
+/* A result names only the last node, but a view has all ephemerals of its own session. */
+static void assign_made(struct mount *mount, struct owning noted, uint64_t zxid)
+{
+    struct made_nodes made = {.state = client_lock(mount->client), .owning = &noted, .zxid = zxid};
+    state_each_ephemeral(made.state, atomic_load(&mount->own_session), add_if_made, &made);
+    client_unlock(mount->client);
+    for (size_t i = made.count; i-- > 0;) {
+        noted.claim = made.claims[i];
+        holders_ask_more(mount, noted.key);
+        assign_node(mount, &noted, made.ids[i]);
+    }
+}
+
+void owner_settle(struct mount *mount, struct owning *owning, const struct result *result)
+{
+    const struct owning noted = *owning;
+    if (!noted.key)
+        return;
+    owning->key = 0;
+    if (noted.expected && result->code == ERR_OK)
+        assign_made(mount, noted, result->zxid);
+    if (!noted.expected && gave_life(mount, &noted, result))
+        assign_node(mount, &noted, result->id);
+    else
+        holders_drop(mount, noted.key, ASKS, 0);
+    mutex_lock(&mount->owners->lock);
+    give_back(mount->owners, noted.left);
+    mutex_unlock(&mount->owners->lock);
+    if (result->code == ERR_OK && !holders_alive(mount, noted.key))
         owners_on_process_death(mount, noted.key);
 }
 
@@ -500,8 +561,10 @@ void owners_restore(struct mount *mount)
 {
     struct owners *owners = mount->owners;
     bool left[HANDOVER_OWNED];
-    for (size_t i = 0; i < HANDOVER_OWNED; i++)
-        left[i] = atomic_load(&mount->handover->owned[i].id);
+    for (size_t i = 0; i < HANDOVER_OWNED; i++) {
+        const uint64_t id = atomic_load(&mount->handover->owned[i].id);
+        left[i] = id && !(id & HANDOVER_EXPECTED);
+    }
     mutex_lock(&owners->lock);
     for (const struct owned *owned = owners->nodes; owned; owned = owned->hh.next)
         if (owned->left)
@@ -510,6 +573,26 @@ void owners_restore(struct mount *mount)
     for (size_t i = 0; i < HANDOVER_OWNED; i++)
         if (left[i])
             restore_owned(mount, &mount->handover->owned[i]);
+}
+
+void owners_resume(struct mount *mount)
+{
+    for (size_t i = 0; i < HANDOVER_OWNED; i++) {
+        struct handover_owned *left = &mount->handover->owned[i];
+        const uint64_t id = atomic_load(&left->id);
+        if (!(id & HANDOVER_EXPECTED))
+            continue;
+        struct result result = {.code = ERR_OUTCOME_UNKNOWN};
+        struct owning owning = {.stays = left->stays,
+                                .leader = left->leader,
+                                .expected = LIMIT_MULTI_OPS,
+                                .has_numbered = left->has_numbered,
+                                .left = left};
+        (void)request_resumed(mount, id & ~HANDOVER_EXPECTED, &result);
+        if (holders_note(mount, left->pid, left->identity, ASKS, &owning.key) != ERR_OK)
+            owning.key = holders_new_key(mount);
+        owner_settle(mount, &owning, &result);
+    }
 }
 
 /* --- from the client thread --- */

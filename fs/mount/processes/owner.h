@@ -33,6 +33,10 @@ struct owning {
     bool stays;   /* the node does not end with the process */
     uint64_t claim;
     struct job_leader leader;
+
+    uint32_t expected;           /* How many ephemerals a transaction creates. It is 0 for a plain call. */
+    bool has_numbered;           /* Some of them are sequential. */
+    struct handover_owned *left; /* The transaction's note for the next worker, or NULL. */
 };
 
 /* Notes the owner or creator of an ephemeral. The handler calls it before submitting the request, so that no death is
@@ -40,6 +44,11 @@ struct owning {
  * process), INVALID (no such process) or TOO_MANY (LIMIT_HOLDERS). The creator of a plain ephemeral is not noted if it
  * is invisible from here, since it cannot be fenced. */
 int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, struct owning *owning);
+/* Extends what owner_find has noted to all `count` ephemerals of the transaction that will be sent with this tag. */
+void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag, uint32_t count, bool has_numbered);
+/* Settles the transactions that the previous worker had sent. Their text is lost, so no resent call can do that. Call
+ * it after resume_calls, before any call is served. */
+void owners_resume(struct mount *mount);
 /* Returns whether an existing node has the lifetime and the owner that owner_find has noted. */
 bool owner_has(struct mount *mount, const struct owning *owning, const struct node_stat *stat);
 /* Applies the request's result. It runs in the client thread, or in the handler's if the request was refused at once.

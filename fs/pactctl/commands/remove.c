@@ -133,7 +133,8 @@ int command_rm(struct tool *tool, int count, char **words)
 {
     struct request request;
     bool deep = count == 3 && strcmp(words[1], "-r") == 0;
-    int code = deep ? check_path(words[2]) : usage_if(parse_request(count, words, &request, NULL, NULL));
+    int code =
+        deep ? check_path(words[2]) : usage_if(parse_request(count, words, &request, NULL, (struct create_options){0}));
     if (code != EXIT_DONE)
         return code;
     const char *path = deep ? words[2] : words[optind];

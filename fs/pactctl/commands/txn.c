@@ -91,7 +91,7 @@ static int commit(struct tool *tool, struct txn *txn)
         return code;
     tool_submit(tool, &multi, &result);
     if (result.code != ERR_OK && result.failed < txn->count)
-        return fail("line %zu: %s; nothing was done", txn->line_numbers[result.failed], error_text(result.code));
+        return fail("line %zu: %s; nothing was done", txn->lines[result.failed].number, error_text(result.code));
     if (result.code != ERR_OK)
         return fail("%s", error_text(result.code));
     print_committed(tool, txn, result.zxid);

@@ -46,7 +46,7 @@ int command_set(struct tool *tool, int count, char **words)
     struct result result;
     struct edit edits[2];
     char *input;
-    int code = usage_if(parse_request(count, words, &request, edits, NULL));
+    int code = usage_if(parse_request(count, words, &request, edits, (struct create_options){0}));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[optind];
@@ -123,7 +123,7 @@ int command_create(struct tool *tool, int count, char **words)
     struct request request;
     char *input;
     bool parents = false;
-    int code = usage_if(parse_request(count, words, &request, NULL, &parents));
+    int code = usage_if(parse_request(count, words, &request, NULL, (struct create_options){.parents = &parents}));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[optind], *value = words[optind + 1];

@@ -7,11 +7,13 @@
 #include <uthash.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/client/txn/txn.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/txn/txn_run.h"
+#include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
@@ -35,6 +37,7 @@ struct txn_file {
     uid_t uid;
     gid_t gid;
     pid_t writer; /* The process that has written last. */
+    bool has_fenced_writer;
     char *text;
     size_t len, room;
     int code;          /* What a read at the end of the result fails with, or ERR_OK. */
@@ -74,6 +77,7 @@ static void enter_state(struct txn_file *file, enum txn_state state, int code, c
     free(file->text);
     file->state = state;
     file->code = code;
+    file->has_fenced_writer = false;
     file->text = text;
     file->room = file->len = text ? strlen(text) : 0;
     text_bytes += file->len;
@@ -102,19 +106,11 @@ static int may_use(fuse_req_t req, const struct txn_file *file, bool writes)
     return file->state == TXN_RUNS ? ERR_BUSY : ERR_OK;
 }
 
-static size_t count_newlines(const char *text, size_t len)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < len; i++)
-        count += text[i] == '\n';
-    return count;
-}
-
 static void refuse_input(struct txn_file *file, size_t more_lines, int code, const char *reason)
 {
     if (file->state == TXN_COLLECTS)
         enter_state(file, TXN_REFUSED, code,
-                    txn_failure_text(count_newlines(file->text, file->len) + more_lines + 1, code, reason));
+                    txn_failure_text(txn_count_newlines(file->text, file->len) + more_lines + 1, code, reason));
 }
 
 static int collect_text(struct txn_file *file, const char *at, size_t len)
@@ -122,7 +118,7 @@ static int collect_text(struct txn_file *file, const char *at, size_t len)
     if (file->state == TXN_ANSWERS)
         enter_state(file, TXN_COLLECTS, ERR_OK, NULL);
     if (file->state == TXN_COLLECTS && len > LIMIT_TXN_TEXT_BYTES - file->len)
-        refuse_input(file, count_newlines(at, LIMIT_TXN_TEXT_BYTES - file->len), ERR_TOO_BIG, NULL);
+        refuse_input(file, txn_count_newlines(at, LIMIT_TXN_TEXT_BYTES - file->len), ERR_TOO_BIG, NULL);
     else if (text_bytes + len > LIMIT_TXN_MOUNT_BYTES)
         refuse_input(file, 0, ERR_NO_SPACE, "the open transactions of this mount have too much text");
     if (file->state == TXN_REFUSED)
@@ -177,7 +173,7 @@ static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         others->open(req, ino, fi);
         return;
     }
-    int code = access_of_flags(fi->flags) & W_OK ? mount_may_change(req) : ERR_OK;
+    int code = access_of_flags(fi->flags) & W_OK ? mount_may_claim(req, CLAIM_ANY) : ERR_OK;
     if (code == ERR_OK && !(access_of_flags(fi->flags) & R_OK))
         code = ERR_INVALID;
     fi->fh = TXN_FH | request_unique();
@@ -202,7 +198,8 @@ static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len
         return;
     }
     const pid_t writer = process_of(fuse_req_ctx(req)->pid);
-    int code = fence_check(req);
+    const bool is_fenced = fence_check(req) != ERR_OK;
+    int code = is_fenced ? fence_check_claim(req, CLAIM_ANY) : ERR_OK;
     mutex_lock(&lock);
     struct txn_file *file = txn_of(req, fi->fh);
     if (code == ERR_OK)
@@ -214,6 +211,7 @@ static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len
     else
         refuse_input(file, 0, code, NULL);
     file->writer = writer;
+    file->has_fenced_writer |= is_fenced;
     mutex_unlock(&lock);
     reply_written(req, code, len);
 }
@@ -231,13 +229,12 @@ static void finish_txn(fuse_req_t req, void *arg, int code, char *result)
 /* Gives up the lock. */
 static void commit_text(fuse_req_t req, struct txn_file *file, uint64_t directory, size_t read_bytes)
 {
-    char *text = file->text;
-    const size_t len = file->len;
+    const struct txn_input input = {directory, file->text, file->len, file->has_fenced_writer};
     file->text = NULL;
     file->state = TXN_RUNS;
     file->read_bytes = read_bytes;
     mutex_unlock(&lock);
-    txn_run(req, directory, text, len, finish_txn, file);
+    txn_run(req, &input, finish_txn, file);
 }
 
 static void read_txn(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)

@@ -4,11 +4,18 @@
 
 #include "fs/mount/base/mount.h"
 
+struct txn_input {
+    uint64_t directory;
+    char *text;
+    size_t len;
+    bool has_fenced_writer; /* The transaction is refused unless its reader takes a lost claim again (fence.h). */
+};
+
 /* Replies to the request, and takes over the result. It may run in any thread, and must not wait. */
 typedef void txn_finisher(fuse_req_t req, void *arg, int code, char *result);
 
 /* Takes over the text, which has room for one more byte. Its paths begin at the znode `directory`. */
-void txn_run(fuse_req_t req, uint64_t directory, char *text, size_t len, txn_finisher *finish, void *arg);
+void txn_run(fuse_req_t req, const struct txn_input *input, txn_finisher *finish, void *arg);
 
 /* These return a result, which the caller frees. `line` may be 0, and `reason` NULL for the text of the code. */
 char *txn_failure_text(size_t line, int code, const char *reason);
