@@ -52,6 +52,7 @@
     X(WRITEBACK, "the time of the next commit")                                                                        \
     X(ORIGINS, "the opens whose path is not confirmed")                                                                \
     X(TURNS, "the directories whose events are behind")                                                                \
+    X(SUBMOUNTS, "what is mounted inside the mount")                                                                   \
     X(GETOPT, "the state of getopt(3) while a transaction is parsed")
 
 enum lock_rank {

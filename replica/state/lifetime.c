@@ -105,7 +105,7 @@ void state_each_ephemeral(const struct state *state, uint64_t session, bool (*vi
     const struct session *owner = session_find(state, session);
     if (owner == NULL)
         return;
-    for (const struct hook *hook = owner->owned.prev; hook != &owner->owned; hook = hook->prev)
+    for (const struct hook *hook = owner->owned.next; hook != &owner->owned; hook = hook->next)
         if (!visit(arg, CONTAINER_OF(hook, struct more, owned)->node->id))
             return;
 }

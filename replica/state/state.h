@@ -359,7 +359,7 @@ bool state_has_unborn(const struct state *state); /* files, of any session */
 /* Shows the unborn files of a session, until one visit returns false. The tree must not change meanwhile. For the
  * leader, once the host is silent: nobody else sees these files, but their names are taken. */
 void state_each_unborn(const struct state *state, uint64_t session, bool (*visit)(void *arg, uint64_t id), void *arg);
-/* The same of its ephemerals. Those that this copy of the tree has got last come first. */
+/* The same of its ephemerals, in no order that is the same everywhere. */
 void state_each_ephemeral(const struct state *state, uint64_t session, bool (*visit)(void *arg, uint64_t id),
                           void *arg);
 

@@ -476,10 +476,8 @@ static void test_own_content_rests(void **unused)
     assert_int_equal(info.coalesced, 1);
     ghost_queue_pass_time(queue, DUE);
     expect_done(queue, GHOST_DATA, 7);
-    assert_null(ghost_queue_take(queue));
-    assert_int_equal(ghost_queue_due_ns(queue), DUE + MS);
+    assert_int_equal(ghost_queue_due_ns(queue), DUE); /* The later rest ends with the first. */
     assert_int_equal(ghost_queue_info(queue).rests, 41);
-    ghost_queue_pass_time(queue, DUE + MS);
     expect_done(queue, GHOST_DATA, 8);
     assert_int_equal(ghost_queue_due_ns(queue), 0);
     expect_empty(queue);

@@ -67,14 +67,15 @@ struct job_leader {
     pid_t newest_pid; /* The newest id of any process, or 0 if it is unknown. */
 };
 
-/* With this bit, an id is the tag of a transaction under way, and stands for all ephemerals that it creates. */
+/* With this bit, an id is the tag of the transaction that is creating the node. */
 #define HANDOVER_EXPECTED (1ull << 63)
 
 struct handover_owned {
     _Atomic uint64_t id; /* 0: free */
     pid_t pid;
     bool stays;        /* the process only made the node, which outlives it */
-    bool has_numbered; /* See struct owning. */
+    int16_t id_offset; /* See struct owning. */
+    uint64_t directory;
     uint64_t identity; /* The identity of the process. */
     uint64_t claim;
     struct job_leader leader;

@@ -53,17 +53,25 @@ static pid_t *find_admitted(struct turns *turns, pid_t tid)
     return NULL;
 }
 
+/* Returns NULL if all entries are in use. */
+static struct crowded *enter_crowded(struct turns *turns, uint64_t directory, uint64_t now_ms)
+{
+    struct crowded *crowded = find_crowded(turns, directory);
+    for (struct crowded *old = turns->directories; !crowded && old < turns->directories + LIMIT_CROWDED; old++) {
+        if (old->until_ms <= now_ms && old->active_ms + TURNS_CROWDED_MS <= now_ms && !old->writer) {
+            *old = (struct crowded){.id = directory};
+            crowded = old;
+        }
+    }
+    return crowded;
+}
+
 void turns_set_crowded(struct turns *turns, uint64_t directory, uint64_t now_ms)
 {
     mutex_lock(&turns->lock);
-    struct crowded *crowded = find_crowded(turns, directory);
-    for (size_t i = 0; !crowded && i < LIMIT_CROWDED; i++)
-        if (turns->directories[i].until_ms <= now_ms && !turns->directories[i].writer)
-            crowded = &turns->directories[i];
-    if (crowded) {
-        crowded->id = directory;
+    struct crowded *crowded = enter_crowded(turns, directory, now_ms);
+    if (crowded)
         turns->until_ms = crowded->until_ms = now_ms + TURNS_CROWDED_MS;
-    }
     mutex_unlock(&turns->lock);
 }
 
@@ -121,7 +129,7 @@ void turns_note_reply(struct turns *turns, uint64_t unique)
 bool turns_is_moving(struct turns *turns, uint64_t directory, uint64_t first_job, uint64_t now_ms)
 {
     mutex_lock(&turns->lock);
-    struct crowded *crowded = find_crowded(turns, directory);
+    struct crowded *crowded = enter_crowded(turns, directory, now_ms);
     if (crowded && (crowded->writer || crowded->first_job != first_job)) {
         crowded->first_job = first_job;
         crowded->active_ms = now_ms;

@@ -1,9 +1,12 @@
 #include "fs/mount/cache/submounts.h"
 
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "fs/client/ranked_lock.h"
 #include "fs/mount/base/mount.h"
 #include "proto/base/memory.h"
 
@@ -87,9 +90,29 @@ void ghost_mounts_update(struct ghost_mounts *mounts, dev_t device)
         read_table(mounts, device);
 }
 
+static bool shares_namespace(pid_t pid)
+{
+    char path[32];
+    struct stat ours, its;
+    snprintf(path, sizeof path, "/proc/%d/ns/mnt", pid);
+    return !pid || (stat("/proc/self/ns/mnt", &ours) == 0 && stat(path, &its) == 0 && ours.st_ino == its.st_ino);
+}
+
+/* The kernel takes longer to print a table than to serve a write, but it tells when our own table changes. */
+static bool has_own_submounts(dev_t device)
+{
+    static struct mutex lock = {PTHREAD_MUTEX_INITIALIZER, RANK_SUBMOUNTS};
+    static struct ghost_mounts own; /* A process serves one mount. */
+    mutex_lock(&lock);
+    ghost_mounts_update(&own, device);
+    const bool has = own.count || own.unknown;
+    mutex_unlock(&lock);
+    return has;
+}
+
 void ghost_mounts_of(struct ghost_mounts *mounts, pid_t pid, dev_t device)
 {
-    if (mountinfo_open(&mounts->table, pid))
+    if ((!shares_namespace(pid) || has_own_submounts(device)) && mountinfo_open(&mounts->table, pid))
         read_table(mounts, device);
 }
 

@@ -44,9 +44,8 @@ static void note_author(struct handle *handle, fuse_req_t req)
     handle->writer = tid;
 }
 
-struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size)
+static struct actor actor_of_author(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size)
 {
-    note_author(handle, req);
     struct actor actor = actor_now(handle->author);
     actor.family =
         family_of_thread(handle->writer && handle->author.pid != AUTHOR_PID_UNKNOWN ? (pid_t)handle->author.pid : 0);
@@ -58,6 +57,12 @@ struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, u
     actor.is_page = !req;
     actor.is_user = handle->author.uid != 0 || (req && fuse_req_ctx(req)->uid != 0);
     return actor;
+}
+
+struct actor handle_actor(struct handle *handle, fuse_req_t req, bool empties, uint64_t *size)
+{
+    note_author(handle, req);
+    return actor_of_author(handle, req, empties, size);
 }
 
 /* --- limits --- */
@@ -156,7 +161,8 @@ int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit)
 int handle_empty(struct handle *handle, fuse_req_t req, struct visit *visit)
 {
     uint64_t before;
-    const struct actor actor = handle_actor(handle, req, true, &before);
+    handle->writer = fuse_req_ctx(req)->pid; /* The open has just looked the author up. */
+    const struct actor actor = actor_of_author(handle, req, true, &before);
     int code = handle_may_write(handle, 0, 0, 0);
     struct written *written = files_lock(handle->mount);
     visit->family = actor.family;

@@ -121,10 +121,6 @@ static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const
 {
     struct node_stat stat;
     struct xattrs xattrs;
-    if (!has_prefix(name, USER) || control_is(ino)) {
-        reply_code(req, has_prefix(name, USER) ? ERR_NO_XATTR : ERR_NOT_SUPPORTED);
-        return;
-    }
     int code = xattrs_of(mount, ino, &stat, &xattrs);
     if (code == ERR_OK)
         code = access_check(req, &stat, R_OK);
@@ -157,8 +153,12 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
         reply_lease(req, ino, size);
         return;
     }
-    if (control_is(ino) || !has_prefix(name, VIRTUAL) || mount_ghost(mount, req) ||
-        !view_lacks(mount, id, NEED_NAMES)) {
+    /* The kernel asks for security.capability at each truncation, and that answer must not wait for the gate. */
+    if (!has_prefix(name, USER) || control_is(ino)) {
+        reply_code(req, has_prefix(name, USER) ? ERR_NO_XATTR : ERR_NOT_SUPPORTED);
+        return;
+    }
+    if (!has_prefix(name, VIRTUAL) || mount_ghost(mount, req) || !view_lacks(mount, id, NEED_NAMES)) {
         read_xattr(req, ino, name, size);
         return;
     }

@@ -1,7 +1,5 @@
 #include "fs/mount/processes/claim.h"
 
-#include <string.h>
-
 #include "replica/state/base/hash.h"
 
 uint64_t claim_of_name(struct where at, enum claim_kind kind)
@@ -13,15 +11,6 @@ uint64_t claim_of_node(struct where at, const struct lifetime *lifetime)
 {
     at.path.len = lifetime->sequential ? 0 : at.path.len;
     return claim_of_name(at, CLAIM_NODE);
-}
-
-uint64_t claim_of_made(const struct node *node, bool may_be_numbered)
-{
-    const struct bytes name = node_name(node);
-    const bool is_numbered =
-        may_be_numbered && name.len >= SEQUENCE_DIGITS &&
-        strspn((const char *)name.at + name.len - SEQUENCE_DIGITS, "0123456789") == SEQUENCE_DIGITS;
-    return claim_of_node((struct where){node_parent_id(node), name}, &(struct lifetime){.sequential = is_numbered});
 }
 
 uint64_t claim_of_lock(struct mount *mount, uint64_t id, enum lock_space space)

@@ -14,9 +14,6 @@ enum { CLAIM_ANY = 1 };
 uint64_t claim_of_name(struct where at, enum claim_kind kind);
 /* All sequential entries of a directory are one claim. */
 uint64_t claim_of_node(struct where at, const struct lifetime *lifetime);
-/* Returns the claim of an existing node. The tree does not tell which names are numbered, so a name counts as numbered
- * if the caller expects such names and the name ends like one. */
-uint64_t claim_of_made(const struct node *node, bool may_be_numbered);
 /* Returns 0 if the znode has no name. It takes client_lock. */
 uint64_t claim_of_lock(struct mount *mount, uint64_t id, enum lock_space space);
 

@@ -205,9 +205,12 @@ void fdtable_seek(struct fdtable *table, int fd)
         lseek(table->directory, (off_t)fd + DOT_ENTRIES, SEEK_SET);
 }
 
-/* NULL at the end. */
+/* Returns NULL at the end. The kernel fills the buffer, so room for a further entry shows the end too. */
 static const struct dirent64 *next_entry(struct fdtable *table)
 {
+    enum { ENTRY_BYTES_MAX = 32 };
+    if (table->read && table->taken == table->read && table->read + ENTRY_BYTES_MAX <= sizeof table->entries)
+        return NULL;
     if (table->taken == table->read) {
         ssize_t len = table->directory < 0 ? -1 : getdents64(table->directory, table->entries, sizeof table->entries);
         table->read = len < 0 ? 0 : (size_t)len;

@@ -291,15 +291,6 @@ void holders_turn(struct mount *mount, uint64_t key, enum holding to, uint64_t c
     mutex_unlock(&holders->lock);
 }
 
-void holders_ask_more(struct mount *mount, uint64_t key)
-{
-    mutex_lock(&mount->holders->lock);
-    struct holder *holder = holder_find(mount->holders, key);
-    if (holder && holder->counts[ASKS])
-        count(mount->holders, holder, ASKS, 0, 1);
-    mutex_unlock(&mount->holders->lock);
-}
-
 bool holders_have_claim(struct mount *mount, pid_t pid, uint64_t claim)
 {
     mutex_lock(&mount->holders->lock);

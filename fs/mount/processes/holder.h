@@ -44,8 +44,6 @@ int holders_note_process(struct mount *mount, const struct process *process, int
                          uint64_t *key);
 /* Turns one ASKS of the holder into `to`, once the request has succeeded. `claim` is as in claim.h. */
 void holders_turn(struct mount *mount, uint64_t key, enum holding to, uint64_t claim);
-/* Adds one ASKS to a holder that has one, for a further node of the same request. */
-void holders_ask_more(struct mount *mount, uint64_t key);
 /* Releases one holding. It ignores key 0 and keys whose session has been lost. The claim is 0 unless
  * holders_turn has got one. */
 void holders_drop(struct mount *mount, uint64_t key, enum holding holding, uint64_t claim);

@@ -85,7 +85,8 @@ static struct handover_owned *note_owned(struct owners *owners, uint64_t id, pid
     struct handover_owned *left = &owners->handover->owned[owners->free[--owners->free_count]];
     left->pid = pid;
     left->stays = stays;
-    left->has_numbered = owning->has_numbered;
+    left->id_offset = owning->id_offset;
+    left->directory = owning->directory;
     left->identity = identity;
     left->claim = owning->claim;
     left->leader = owning->leader;
@@ -387,7 +388,9 @@ int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, str
     if (!tokens->lifetime.ephemeral)
         return ERR_OK;
     owning->stays = !tokens->owner;
-    owning->claim = claim_of_node(at, &tokens->lifetime);
+    owning->directory = at.id;
+    const uint64_t claim = claim_of_node(at, &tokens->lifetime), judged = owning->claim ? owning->claim : claim;
+    owning->claim = claim;
     if (!fence_sees(mount, tid))
         return ERR_OK; /* the node gets no owner */
     if (!tokens->owner_number) {
@@ -403,7 +406,7 @@ int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, str
     if (code == ERR_OK && uid != 0 && uid != process.uid &&
         !process_is_capable(tid, CAP_KILL, process.uid, process.gid))
         code = ERR_NOT_PERMITTED; /* the process would be fenced, with all its descendants */
-    if (code == ERR_OK && fence_holds(mount, pid, owning->claim))
+    if (code == ERR_OK && fence_holds(mount, pid, judged))
         code = ERR_SESSION_EXPIRED;
     if (code != ERR_OK) {
         close(pidfd);
@@ -422,109 +425,80 @@ bool owner_has(struct mount *mount, const struct owning *owning, const struct no
     return stat->ephemeral_owner == atomic_load(&mount->own_session) && key == (owning->stays ? 0 : owning->key);
 }
 
+/* A transaction can create a node in a directory whose names this mount does not get. */
+static bool may_be_unlisted(struct mount *mount, uint64_t directory)
+{
+    struct node_stat stat;
+    return (mount_stat(mount, directory, &stat) != ERR_OK || stat.partial) && removes_only_owned(mount);
+}
+
 /* Returns whether the request created or renamed an ephemeral that may still exist. */
 static bool gave_life(struct mount *mount, const struct owning *owning, const struct result *result)
 {
     struct node_stat stat;
     if (result->code != ERR_OK || !result->id)
         return false;
-    if (mount_stat(mount, result->id, &stat) != ERR_OK)
-        return !owning->stays && may_be_hidden(mount);
+    if (mount_stat(mount, result->id + (uint64_t)owning->id_offset, &stat) != ERR_OK)
+        return (!owning->stays && may_be_hidden(mount)) || may_be_unlisted(mount, owning->directory);
     return stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
 }
 
-/* Uses up one ASKS. If a rename gave the node to another process, that process becomes its only owner. */
-static void assign_node(struct mount *mount, const struct owning *noted, uint64_t id)
+/* If a rename gave the node to another process, that process becomes its only owner. */
+static void settle_node(struct mount *mount, struct owning *owning, const struct result *result)
 {
     struct owners *owners = mount->owners;
-    struct owning before = {0};
-    uint64_t identity = 0;
-    holders_turn(mount, noted->key, holding_of(noted->stays), noted->claim);
-    pid_t pid = holders_process(mount, noted->key, &identity);
+    struct owning noted = *owning, before = {0};
+    uint64_t id = result->id + (uint64_t)noted.id_offset, identity = 0;
+    owning->key = 0;
+    if (!gave_life(mount, &noted, result)) {
+        holders_drop(mount, noted.key, ASKS, 0);
+        return;
+    }
+    holders_turn(mount, noted.key, holding_of(noted.stays), noted.claim);
+    pid_t pid = holders_process(mount, noted.key, &identity);
     mutex_lock(&owners->lock);
     struct owned *old = owned_find(owners, id);
     if (old)
         before = owned_take_out(owners, old);
-    owned_add(owners, noted, id, note_owned(owners, id, pid, identity, noted));
+    owned_add(owners, &noted, id, note_owned(owners, id, pid, identity, &noted));
     mutex_unlock(&owners->lock);
     drop_owning(mount, &before);
-}
-
-/* --- from transactions --- */
-
-void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag, uint32_t count, bool has_numbered)
-{
-    uint64_t identity = 0;
-    if (!owning->key)
-        return;
-    owning->expected = count;
-    owning->has_numbered = has_numbered;
-    const pid_t pid = holders_process(mount, owning->key, &identity);
-    mutex_lock(&mount->owners->lock);
-    owning->left = note_owned(mount->owners, HANDOVER_EXPECTED | tag, pid, identity, owning);
-    mutex_unlock(&mount->owners->lock);
-}
-
-struct made_nodes {
-    const struct state *state;
-    const struct owning *owning;
-    uint64_t zxid;
-    size_t count;
-    uint64_t ids[LIMIT_MULTI_OPS], claims[LIMIT_MULTI_OPS];
-};
-
-static bool add_if_made(void *arg, uint64_t id)
-{
-    struct made_nodes *made = arg;
-    struct node_stat stat;
-    const struct node *node = state_node(made->state, id);
-    node_stat(node, &stat);
-    if (stat.czxid == made->zxid) {
-        made->ids[made->count] = id;
-        made->claims[made->count++] = claim_of_made(node, made->owning->has_numbered);
-    }
-    return made->count < made->owning->expected;
-}
-
-/* A result names only the last node, but a view has all ephemerals of its own session. */
-static void assign_made(struct mount *mount, struct owning noted, uint64_t zxid)
-{
-    struct made_nodes made = {.state = client_lock(mount->client), .owning = &noted, .zxid = zxid};
-    state_each_ephemeral(made.state, atomic_load(&mount->own_session), add_if_made, &made);
-    client_unlock(mount->client);
-    for (size_t i = made.count; i-- > 0;) {
-        noted.claim = made.claims[i];
-        holders_ask_more(mount, noted.key);
-        assign_node(mount, &noted, made.ids[i]);
-    }
+    if (!holders_alive(mount, noted.key))
+        owners_on_process_death(mount, noted.key);
 }
 
 void owner_settle(struct mount *mount, struct owning *owning, const struct result *result)
 {
-    const struct owning noted = *owning;
-    if (!noted.key)
-        return;
-    owning->key = 0;
-    if (noted.expected && result->code == ERR_OK)
-        assign_made(mount, noted, result->zxid);
-    if (!noted.expected && gave_life(mount, &noted, result))
-        assign_node(mount, &noted, result->id);
-    else
-        holders_drop(mount, noted.key, ASKS, 0);
-    mutex_lock(&mount->owners->lock);
-    give_back(mount->owners, noted.left);
-    mutex_unlock(&mount->owners->lock);
-    if (result->code == ERR_OK && !holders_alive(mount, noted.key))
-        owners_on_process_death(mount, noted.key);
+    while (owning->key) {
+        struct owning *next = owning->next;
+        settle_node(mount, owning, result);
+        mutex_lock(&mount->owners->lock);
+        give_back(mount->owners, owning->left);
+        mutex_unlock(&mount->owners->lock);
+        if (next)
+            *owning = *next;
+        free(next);
+    }
+}
+
+void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag)
+{
+    for (; owning && owning->key; owning = owning->next) {
+        uint64_t identity = 0;
+        const pid_t pid = holders_process(mount, owning->key, &identity);
+        mutex_lock(&mount->owners->lock);
+        owning->left = note_owned(mount->owners, HANDOVER_EXPECTED | tag, pid, identity, owning);
+        mutex_unlock(&mount->owners->lock);
+    }
 }
 
 /* --- what a worker left --- */
 
-static bool is_ours(struct mount *mount, uint64_t id)
+static bool is_ours(struct mount *mount, uint64_t id, uint64_t directory)
 {
     struct node_stat stat;
     if (mount_stat(mount, id, &stat) != ERR_OK)
-        return may_be_hidden(mount);
+        return may_be_hidden(mount) || may_be_unlisted(mount, directory);
     return stat.ephemeral_owner && stat.ephemeral_owner == atomic_load(&mount->own_session);
 }
 
@@ -541,7 +515,7 @@ static void restore_owned(struct mount *mount, struct handover_owned *left)
 {
     struct owners *owners = mount->owners;
     uint64_t id = atomic_load(&left->id);
-    bool ours = is_ours(mount, id), stays = left->stays;
+    bool ours = is_ours(mount, id, left->directory), stays = left->stays;
     uint64_t holder = ours ? find_holder(mount, left) : 0, key = holder ? holder : holders_new_key(mount);
     const struct owning owning = {.key = key, .stays = stays, .claim = left->claim, .leader = left->leader};
     mutex_lock(&owners->lock);
@@ -583,10 +557,12 @@ void owners_resume(struct mount *mount)
         if (!(id & HANDOVER_EXPECTED))
             continue;
         struct result result = {.code = ERR_OUTCOME_UNKNOWN};
-        struct owning owning = {.stays = left->stays,
+        struct owning owning = {.makes = true,
+                                .stays = left->stays,
+                                .claim = left->claim,
                                 .leader = left->leader,
-                                .expected = LIMIT_MULTI_OPS,
-                                .has_numbered = left->has_numbered,
+                                .directory = left->directory,
+                                .id_offset = left->id_offset,
                                 .left = left};
         (void)request_resumed(mount, id & ~HANDOVER_EXPECTED, &result);
         if (holders_note(mount, left->pid, left->identity, ASKS, &owning.key) != ERR_OK)

@@ -33,19 +33,22 @@ struct owning {
     bool stays;   /* the node does not end with the process */
     uint64_t claim;
     struct job_leader leader;
+    uint64_t directory; /* Where the node is created, or 0 if the same transaction creates that directory. */
 
-    uint32_t expected;           /* How many ephemerals a transaction creates. It is 0 for a plain call. */
-    bool has_numbered;           /* Some of them are sequential. */
-    struct handover_owned *left; /* The transaction's note for the next worker, or NULL. */
+    /* These are for the nodes of a transaction. */
+    int16_t id_offset;           /* The node's id, less the id in the result. */
+    struct handover_owned *left; /* The note for the next worker, or NULL. */
+    struct owning *next;         /* The next node. owner_settle frees it. */
 };
 
 /* Notes the owner or creator of an ephemeral. The handler calls it before submitting the request, so that no death is
  * missed. Returns ERR_OK, NOT_PERMITTED (`{owner=PID}` names neither the caller nor an ancestor, or another user's
  * process), INVALID (no such process) or TOO_MANY (LIMIT_HOLDERS). The creator of a plain ephemeral is not noted if it
- * is invisible from here, since it cannot be fenced. */
+ * is invisible from here, since it cannot be fenced. If owning->claim is set, the fence judges by that claim of the
+ * same request. */
 int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, struct owning *owning);
-/* Extends what owner_find has noted to all `count` ephemerals of the transaction that will be sent with this tag. */
-void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag, uint32_t count, bool has_numbered);
+/* Leaves the list to the next worker, before the transaction is sent with this tag. */
+void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag);
 /* Settles the transactions that the previous worker had sent. Their text is lost, so no resent call can do that. Call
  * it after resume_calls, before any call is served. */
 void owners_resume(struct mount *mount);

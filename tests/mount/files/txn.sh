@@ -3,13 +3,11 @@
 # shellcheck disable=SC2016  # What is given to `bash -c` expands there.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-a=$WORK/a b=$WORK/b
+a=$WORK/a b=$WORK/b here=$(realpath "$(dirname "$0")")
 chmod 755 "$WORK"
 cd "$WORK" || exit
-caller=()
-txn() { "${caller[@]}" sh -c '{ cat >&3; cat <&3; } 3<>"$0/.pact/txn"' "$1"; } # DIRECTORY
-commits() { printf '%s\n' "${@:2}" | txn "$1" | tee "$WORK/result"; }           # DIRECTORY LINE...
-refuses() { ! commits "${@:2}" && grep -q "$1" "$WORK/result"; }                # PATTERN DIRECTORY LINE...
+# shellcheck source=tests/mount/files/txn.common
+. "$here/txn.common"
 has() { [[ $(<"$1") == "$2" ]]; }
 
 KEYS=$WORK/keys
@@ -69,7 +67,11 @@ done
 check "the file outside is as it was" has "$a/outside" outside
 caller=(unshare --mount sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "$a/d/deep")
 check "a read-only mount inside protects its files" refuses 'another mount' "$a/d" 'set deep/er/two x'
+check "and cannot be removed" refuses 'another mount' "$a/d" 'rm deep'
 caller=()
+mount --bind "$a/d/one" "$a/d/new"
+check "nor can a mount point in the mount's own namespace" refuses 'another mount' "$a/d" 'rm new'
+umount "$a/d/new"
 echo 'nodes 2' >"$a/d/q/.pact/quota"
 check "a quota applies" refuses '^line 1: over a quota' "$a/d" 'create q/third x'
 echo '{ttl=1h}' >"$a/d/deep/.pact/children"

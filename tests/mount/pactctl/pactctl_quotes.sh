@@ -19,7 +19,16 @@ done <<'END'
 two\ words\;\#
 a#b # and a comment
 ""
+$'two\nlines\r\n'
+$'\E[1m it\'s \\ \303\244 \xff\x7'
 END
+
+every_byte=$(printf '\\x%02x' {0..255})
+printf '%s\n' "set /value \$'$every_byte'" "create /bytes \$'$every_byte'" | ctl txn - >/dev/null
+check "a value can have every byte" cmp <(ctl get /value && ctl get /bytes) <(printf %b "$every_byte$every_byte")
+for line in "rm \$'/value\\0x'" "create \$'/new\\0x'" "set \$'/value\\0x' y"; do
+    check "$line is refused" ctl_refuses 'only a value' 2 txn - <<<"$line"
+done
 
 ctl set /value kept
 while IFS= read -r word; do
@@ -30,7 +39,12 @@ C:\Users
 {"a":1}
 "{"a":1}"
 'it''s'
-$'a\n'
+$'a\q'
+$'\x'
+$'\400'
+$'a'b
+$'open\'
+$'open\
 "open\"
 END
 check "and nothing is written" test "$(ctl get /value)" = kept

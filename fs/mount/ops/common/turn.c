@@ -25,6 +25,19 @@ void turn_note_writer(fuse_req_t req, uint64_t directory)
         turns_note_writer(mount->turns, fuse_req_ctx(req)->pid, directory, request_unique());
 }
 
+/* The call waits until the job `last_job` is done, or only `few_jobs` are left. */
+static struct call *call_behind(fuse_req_t req, uint64_t directory, uint64_t last_job, int few_jobs,
+                                void (*again)(struct call *call))
+{
+    struct call *call = call_new(req, NULL);
+    call->again = again;
+    call->stat.id = directory;
+    call->awaited = last_job;
+    call->finish_value = few_jobs;
+    call->until_ms = clock_ms() + LIMIT_TURN_WAIT_MS;
+    return call;
+}
+
 struct call *turn_call(fuse_req_t req, uint64_t directory, void (*again)(struct call *call))
 {
     struct mount *mount = mount_of(req);
@@ -33,20 +46,22 @@ struct call *turn_call(fuse_req_t req, uint64_t directory, void (*again)(struct 
         !turns_admit(mount->turns, tid))
         return NULL;
     const struct ghost_lane lane = ghosts_lane(atomic_load(&mount->ghosts), directory);
-    if (!has_fallen_behind(&lane))
+    return has_fallen_behind(&lane) ? call_behind(req, directory, lane.newest, 0, again) : NULL;
+}
+
+struct call *turn_call_of_txn(fuse_req_t req, uint64_t directory, void (*again)(struct call *call))
+{
+    struct mount *mount = mount_of(req);
+    const struct ghost_lane lane = ghosts_lane(atomic_load(&mount->ghosts), directory);
+    if (lane.news <= LIMIT_TXN_BEHIND)
         return NULL;
-    struct call *call = call_new(req, NULL);
-    call->again = again;
-    call->stat.id = directory;
-    call->awaited = lane.newest;
-    call->until_ms = clock_ms() + LIMIT_TURN_WAIT_MS;
-    return call;
+    return call_behind(req, directory, lane.newest, LIMIT_TXN_BEHIND, again);
 }
 
 static bool has_events_ahead(const struct call *call, uint64_t now_ms)
 {
     const struct ghost_lane lane = ghosts_lane(atomic_load(&call->mount->ghosts), call->stat.id);
-    return lane.jobs && lane.first <= call->awaited &&
+    return lane.jobs > (size_t)call->finish_value && lane.first <= call->awaited &&
            turns_is_moving(call->mount->turns, call->stat.id, lane.first, now_ms);
 }
 
