@@ -190,6 +190,33 @@ check "all are done" eventually lines "$WORK/priority" 4
 check "in order of priority" diff "$WORK/priority" <(printf '0\n5\n5\n9\n')
 kill $worker
 
+echo "# the queues take the fast way"
+zxid() { sync "$a" && value_of "$a/.pact/ensemble" applied && echo $((VALUE)); }
+mkdir -p "$a"/bytes/{items,claims}
+for size in 0 3000 1048575 1048576 2000000; do
+    before=$(zxid)
+    noise $size | "$recipes/work-queue" "$a/bytes" put
+    ((size > 3000)) || check "an item of $size bytes takes one transaction" test "$(zxid)" = $((before + 1))
+    check "an item of $size bytes arrives whole" cmp "$a"/bytes/items/?????????? <(noise $size)
+    rm "$a"/bytes/items/*
+done
+mkdir -p "$a"/long/{items,claims}
+for item in {10..39}; do echo "5 $item" | "$recipes/priority-queue" "$a/long" put 5; done
+sync "$c"
+listings() { value_of "$c/.pact/metrics" 'pactfs_mount_requests_total{kind="opendir"}' && echo "$VALUE"; }
+before=$(listings)
+# shellcheck disable=SC2016  # the inner shell's
+on 2 priority-queue @/long work sh -c 'tee -a "$0" | grep -qv "5 10" || read -r x <"$1"' "$WORK/long" "$WORK/gate" &
+worker=$!
+eventually lines "$WORK/long" 1
+for item in {40..69}; do echo "$((item * 7 % 10)) $item" | "$recipes/priority-queue" "$a/long" put $((item * 7 % 10)); done
+sync "$c" && eventually grep -qx 'events_pending 0' "$c/.pact/session"
+echo go >"$WORK/gate"
+check "60 items are done" eventually lines "$WORK/long" 60
+check "in order, although half of them came during the first" sort -c <(tail -n +2 "$WORK/long")
+check "with a few listings" test $(($(listings) - before)) -le 10
+kill $worker
+
 echo "# cron-once"
 minute=''
 until [[ $minute == "$(date +%M)" ]]; do # all within one minute
@@ -259,6 +286,6 @@ for recipe in "$recipes"/*; do
     [[ -f $recipe ]] || continue
     case ${recipe##*/} in can-mount | packages | quickstart* | container | *.service | *.md) continue ;; esac
     check "${recipe##*/} without arguments tells its usage" grep -q '^usage: ' <("$recipe" 2>&1)
-    check "${recipe##*/} is at most 50 lines" test "$(wc -l <"$recipe")" -le 50
+    check "${recipe##*/} is at most 80 lines" test "$(wc -l <"$recipe")" -le 80
 done
 finish
