@@ -1,6 +1,6 @@
 # Benchmark programs: tests/bench/run builds and runs them. Those that need only pactfs are always built, so that they
 # do not rot; the peers' with -DPACT_BENCH=ON.
-add_library(pact_bench STATIC bench.c)
+add_library(pact_bench STATIC bench.c queue.c)
 target_include_directories(pact_bench PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(pact_bench PUBLIC Threads::Threads m)
 

@@ -47,10 +47,22 @@ double bench_quantile(const struct bench_latencies *latencies, double quantile)
     return 0;
 }
 
+static void print_rate(const struct bench_latencies *latencies, double seconds)
+{
+    printf("%.0f %.1f %.1f", (double)latencies->count / seconds, bench_quantile(latencies, 0.5),
+           bench_quantile(latencies, 0.99));
+}
+
 void bench_print(const struct bench_latencies *latencies, double seconds)
 {
-    printf("%.0f %.1f %.1f\n", (double)latencies->count / seconds, bench_quantile(latencies, 0.5),
-           bench_quantile(latencies, 0.99));
+    print_rate(latencies, seconds);
+    putchar('\n');
+}
+
+const char *bench_value(void)
+{
+    static char value[BENCH_VALUE_BYTES];
+    return memset(value, value[0] == 'v' ? 'w' : 'v', sizeof value);
 }
 
 enum { SECTOR_BYTES = 512, LOG_BYTES = 8 << 20 };
@@ -99,6 +111,7 @@ const char *bench_server(const char *servers, unsigned client)
 
 struct shared {
     pthread_barrier_t start;
+    _Atomic double begun_us;    /* The warm-up ends at this time. */
     _Atomic bool has_ended;     /* One process of a handover is done, so the other process goes on alone. */
     _Atomic double unlocked_us; /* The last holder called `unlock` at this time. */
     struct bench_latencies latencies[BENCH_PROCESSES_MAX];
@@ -112,16 +125,17 @@ static int one_process(const struct bench_work *work, unsigned process, double s
         return 1;
     double begun = bench_now_us() + BENCH_WARM_UP_US, before = bench_now_us();
     int failed = 0;
+    shared->begun_us = begun;
     while (!failed && before - begun < seconds * 1e6) {
         failed = work->step(context);
         double now = bench_now_us();
-        if (before >= begun)
+        if (before >= begun && !failed)
             bench_add(&shared->latencies[process], now - before);
         before = now;
     }
     if (work->end != NULL)
         work->end(context);
-    return failed;
+    return failed && failed != BENCH_ENDED;
 }
 
 static struct shared *shared_new(unsigned processes)
@@ -144,12 +158,12 @@ int (*bench_step(const struct bench_step *steps, const char *name))(void *contex
     return steps->step;
 }
 
-static bool is_new_child(void)
+static pid_t fork_or_fail(void)
 {
     const pid_t child = fork();
     if (child < 0)
         bench_fail("bench: cannot fork");
-    return child == 0;
+    return child;
 }
 
 static bool all_children_succeed(void)
@@ -161,19 +175,68 @@ static bool all_children_succeed(void)
     return succeeded;
 }
 
+static double processor_us(pid_t pid)
+{
+    clockid_t clock;
+    struct timespec used;
+    if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0)
+        bench_fail("bench: process %d has ended", pid);
+    return (double)used.tv_sec * 1e6 + (double)used.tv_nsec / 1e3;
+}
+
+static double listed_us(const char *variable)
+{
+    double sum = 0;
+    for (const char *at = getenv(variable); at != NULL && *at != '\0'; at += *at == ',') {
+        sum += processor_us((pid_t)strtol(at, NULL, 10));
+        at += strcspn(at, ",");
+    }
+    return sum;
+}
+
+struct used {
+    double servers_us, clients_us;
+};
+
+/* Waits until that time, and returns the processor time so far. */
+static struct used used_at(double time_us, const pid_t *children, unsigned count)
+{
+    usleep((useconds_t)fmax(time_us - bench_now_us(), 0));
+    struct used used = {listed_us("BENCH_SERVERS"), listed_us("BENCH_CLIENTS")};
+    for (unsigned i = 0; i < count; i++)
+        used.clients_us += processor_us(children[i]);
+    return used;
+}
+
 int bench_run(const struct bench_work *work, unsigned processes, double seconds)
 {
+    return bench_run_counting(work, processes, processes, seconds);
+}
+
+int bench_run_counting(const struct bench_work *work, unsigned processes, unsigned counted, double seconds)
+{
+    pid_t children[BENCH_PROCESSES_MAX];
     if (processes < 1 || processes > BENCH_PROCESSES_MAX)
         bench_fail("bench: %u processes?", processes);
     struct shared *shared = shared_new(processes);
     for (unsigned i = 0; i < processes; i++)
-        if (is_new_child())
+        if ((children[i] = fork_or_fail()) == 0)
             _exit(one_process(work, i, seconds, shared));
+    for (siginfo_t ended = {0}; shared->begun_us == 0 && ended.si_pid == 0; usleep(1000))
+        waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT);
+    const struct used before = used_at(shared->begun_us, children, processes);
+    const struct used after = used_at(shared->begun_us + seconds * 1e6, children, processes);
     const bool failed = !all_children_succeed();
-    for (unsigned i = 1; i < processes; i++)
+    for (unsigned i = 1; i < counted; i++)
         bench_merge(&shared->latencies[0], &shared->latencies[i]);
-    if (!failed)
-        bench_print(&shared->latencies[0], seconds);
+    const double done = (double)shared->latencies[0].count;
+    if (!failed) {
+        print_rate(&shared->latencies[0], seconds);
+        if (getenv("BENCH_SERVERS") != NULL)
+            printf(" %.1f %.1f", (after.servers_us - before.servers_us) / done,
+                   (after.clients_us - before.clients_us) / done);
+        putchar('\n');
+    }
     munmap(shared, sizeof *shared);
     return failed;
 }
@@ -205,7 +268,7 @@ int bench_handover(const struct bench_work *work, const struct bench_lock *lock,
     struct shared *shared = shared_new(2);
     const double begun = bench_now_us();
     for (unsigned i = 0; i < 2; i++) {
-        if (!is_new_child())
+        if (fork_or_fail() != 0)
             continue;
         void *context = work->begin(work->arg, i);
         const int status = context == NULL || take_turns(lock, context, count / 2, shared);

@@ -26,7 +26,9 @@ double bench_quantile(const struct bench_latencies *latencies, double quantile);
 void bench_print(const struct bench_latencies *latencies, double seconds);
 
 /* What one process does. `begin` makes its context (connects, creates its file) and returns NULL on failure; `step`
- * does the operation once and returns 0, or anything else to fail the run. `end` undoes `begin`. */
+ * does the operation once and returns 0, BENCH_ENDED if nothing is left to do, or anything else to fail the run. `end`
+ * undoes `begin`. */
+enum { BENCH_ENDED = INT32_MAX };
 struct bench_work {
     void *(*begin)(const void *arg, unsigned process);
     int (*step)(void *context);
@@ -42,8 +44,29 @@ struct bench_step {
 int (*bench_step(const struct bench_step *steps, const char *name))(void *context);
 
 /* Runs it in that many processes, which begin together, warm up, and stop `seconds` later; prints the sum. 0, or 1 if
- * any process failed. */
+ * any process failed.
+ *
+ * If BENCH_SERVERS has pids with commas, the line has two more numbers: the processor time for each operation in µs, of
+ * those servers and of the clients. The clients are these processes, and the pids in BENCH_CLIENTS. */
 int bench_run(const struct bench_work *work, unsigned processes, double seconds);
+/* Does the same, but counts only the operations of the first `counted` processes. */
+int bench_run_counting(const struct bench_work *work, unsigned processes, unsigned counted, double seconds);
+
+/* Returns BENCH_VALUE_BYTES letters that differ from those of the last call. A mount sends only what has changed. */
+const char *bench_value(void);
+
+/* A queue in one directory. `put` adds a numbered item, and `take` reads and removes one. Both return 0, or anything
+ * else to fail the run. */
+enum { BENCH_NAME_BYTES = 48 };
+struct bench_queue {
+    int (*put)(void *context, char name[BENCH_NAME_BYTES]);
+    int (*take)(void *context, const char *name);
+};
+bool bench_is_queue(const char *operation);
+/* With the operation "produce", this measures so many producers. With "queue", each producer also has a consumer, which
+ * learns the names through shared memory, and the taken items count. `work` gives the contexts, and needs no step. */
+int bench_queue(const char *operation, const struct bench_work *work, const struct bench_queue *queue,
+                unsigned producers, double seconds);
 
 /* A lock that two processes hand to each other. `lock` and `unlock` return 0, or anything else to fail the run. */
 struct bench_lock {

@@ -6,6 +6,7 @@
  *   fresh SERVERS PROCESSES SECONDS            a linearizable get
  *   create|empty SERVERS PROCESSES SECONDS     put and delete, with a value or without
  *   lock SERVERS PROCESSES SECONDS             lock and unlock, by etcd's lock service
+ *   produce|queue SERVERS PROCESSES SECONDS    see bench_queue: a transaction; a delete that returns the value
  *   handover SERVERS COUNT                     from the call of unlock in one client to the lock in another
  *   pipe SERVERS OUTSTANDING SECONDS           puts by one client, that many outstanding
  *   event SERVERS COUNT                        from the call of put in one client to the watch in another
@@ -20,8 +21,6 @@
 
 #include "tests/bench/bench.h"
 #include "tests/bench/etcd.h"
-
-static const char value[BENCH_VALUE_BYTES] = "v";
 
 enum { PUT_KEY = 1, PUT_VALUE = 2, DELETE_KEY = 1, TXN_SUCCESS = 2, OP_PUT = 2, WATCH_CREATE = 1, WATCH_KEY = 1 };
 enum {
@@ -69,7 +68,7 @@ static void put_message(struct etcd_message *message, const char *key, size_t va
 {
     message->len = 0;
     etcd_bytes(message, PUT_KEY, key, strlen(key));
-    etcd_bytes(message, PUT_VALUE, value, value_len);
+    etcd_bytes(message, PUT_VALUE, bench_value(), value_len);
 }
 
 struct place {
@@ -98,7 +97,7 @@ static void *begin(const void *servers, unsigned process)
     place->etcd = connect_to(servers, process);
     snprintf(place->file, sizeof place->file, "/p%u", process);
     snprintf(place->made, sizeof place->made, "/made%u", process);
-    if (put(place, place->file, sizeof value) != 0)
+    if (put(place, place->file, BENCH_VALUE_BYTES) != 0)
         return NULL;
     return place;
 }
@@ -114,7 +113,7 @@ static void end(void *context)
 static int step_put(void *context)
 {
     struct place *place = context;
-    return put(place, place->file, sizeof value);
+    return put(place, place->file, BENCH_VALUE_BYTES);
 }
 
 static int range(struct place *place, bool serializable, bool keys_only)
@@ -148,12 +147,51 @@ static int put_and_delete(struct place *place, size_t value_len)
 
 static int step_create(void *context)
 {
-    return put_and_delete(context, sizeof value);
+    return put_and_delete(context, BENCH_VALUE_BYTES);
 }
 
 static int step_empty(void *context)
 {
     return put_and_delete(context, 0);
+}
+
+/* As in etcd's own recipe, the key is put only if it is new, and its revision gives its place in the queue. */
+static int put_item(void *context, char name[BENCH_NAME_BYTES])
+{
+    enum { TXN_COMPARE = 1, COMPARE_KEY = 3, COMPARE_VERSION = 4 };
+    static struct etcd_message part, operation;
+    static unsigned items;
+    struct place *place = context;
+    snprintf(name, BENCH_NAME_BYTES, "/item-%d-%u", getpid(), items++);
+    place->message.len = part.len = operation.len = 0;
+    etcd_bytes(&part, COMPARE_KEY, name, strlen(name));
+    etcd_number(&part, COMPARE_VERSION, 0);
+    etcd_bytes(&place->message, TXN_COMPARE, part.at, part.len);
+    put_message(&part, name, BENCH_VALUE_BYTES);
+    etcd_bytes(&operation, OP_PUT, part.at, part.len);
+    etcd_bytes(&place->message, TXN_SUCCESS, operation.at, operation.len);
+    return call_and_wait(place->etcd, "etcdserverpb.KV/Txn", &place->message);
+}
+
+static void set_taken(void *arg, const uint8_t *at, size_t len, int status)
+{
+    if (at != NULL && len < BENCH_VALUE_BYTES)
+        bench_fail("bench_etcd: an item is missing");
+    set_status(arg, at, len, status);
+}
+
+static int take_item(void *context, const char *name)
+{
+    enum { DELETE_PREVIOUS = 3 };
+    struct place *place = context;
+    int status = INT32_MAX;
+    place->message.len = 0;
+    etcd_bytes(&place->message, DELETE_KEY, name, strlen(name));
+    etcd_number(&place->message, DELETE_PREVIOUS, 1);
+    etcd_call(place->etcd, "etcdserverpb.KV/DeleteRange", &place->message, false, set_taken, &status);
+    while (status == INT32_MAX)
+        turn(place->etcd);
+    return status;
 }
 
 /* --- locks --- */
@@ -258,7 +296,7 @@ static int pipe_puts(const char *servers, int outstanding, double seconds)
     static struct etcd_message message;
     struct etcd *etcd = connect_to(servers, 0);
     double begun = bench_now_us();
-    put_message(&message, "/pipe", sizeof value);
+    put_message(&message, "/pipe", BENCH_VALUE_BYTES);
     while (bench_now_us() - begun < seconds * 1e6) {
         while (window.outstanding < outstanding)
             send_one(etcd, &window, "etcdserverpb.KV/Put", &message);
@@ -342,7 +380,7 @@ static int measure_events(const char *servers, int count)
     double begun = bench_now_us();
     for (int i = 0; i < count; i++) {
         double called = bench_now_us();
-        if (put(&place, "/event", sizeof value) != 0)
+        if (put(&place, "/event", BENCH_VALUE_BYTES) != 0)
             return 1;
         sem_wait(&watch.seen);
         bench_add(&latencies, watch.seen_us - called);
@@ -357,7 +395,7 @@ static int first_put(const char *server)
     for (int tries = 0; tries < 60000; tries++) {
         place.etcd = etcd_connect(server);
         if (place.etcd != NULL)
-            return put(&place, "/first", sizeof value);
+            return put(&place, "/first", BENCH_VALUE_BYTES);
         usleep(1000);
     }
     bench_fail("bench_etcd: %s does not answer", server);
@@ -374,6 +412,9 @@ int main(int argc, char **argv)
     const struct bench_work work = {.begin = begin, .step = bench_step(steps, name), .end = end, .arg = servers};
     if (work.step != NULL && argc == 5)
         return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
+    if (bench_is_queue(name) && argc == 5)
+        return bench_queue(name, &work, &(struct bench_queue){put_item, take_item}, (unsigned)atoi(argv[3]),
+                           atof(argv[4]));
     if (strcmp(name, "handover") == 0 && argc == 4)
         return bench_handover(&work, &(struct bench_lock){lock, unlock, has_waiter}, atoi(argv[3]));
     if (strcmp(name, "pipe") == 0 && argc == 5)

@@ -17,6 +17,8 @@
  *
  *   look     the first look into a directory that `bench_mount sights DIR COUNT` made elsewhere: a listing, a file read
  *
+ * bench_mount produce|queue DIR PROCESSES SECONDS plain|txn - see bench_queue; by plain calls, or through .pact/txn.
+ *
  * bench_mount event DIR-A DIR-B COUNT - from the call of close() in one mount to the inotify event in another.
  * bench_mount handover DIR-A DIR-B COUNT - from the call of flock(LOCK_UN) in one mount to the lock in another, where a
  * process waits for it. */
@@ -48,11 +50,10 @@ struct place {
 
 static int write_file(const char *path, int flags)
 {
-    static const char value[BENCH_VALUE_BYTES] = "v";
     int fd = open(path, O_WRONLY | O_CREAT | flags, 0644);
     if (fd < 0)
         return -1;
-    int failed = write(fd, value, sizeof value) != sizeof value;
+    int failed = write(fd, bench_value(), BENCH_VALUE_BYTES) != BENCH_VALUE_BYTES;
     return close(fd) != 0 || failed ? -1 : 0;
 }
 
@@ -188,6 +189,55 @@ static void end_log(void *context)
 {
     bench_log_close(&((struct place *)context)->log);
     end(context);
+}
+
+static void *begin_queue(const void *directory, unsigned process)
+{
+    struct place *place = calloc(1, sizeof *place);
+    (void)process;
+    place->fd = chdir(directory) == 0 ? open(".pact/txn", O_RDWR | O_CLOEXEC) : -1;
+    if (place->fd < 0)
+        bench_fail("bench_mount: %s: %s", (const char *)directory, strerror(errno));
+    return place;
+}
+
+/* No plain call returns the number of a {seq}, so the producer numbers its items, as etcd's producer does. */
+static int put_plainly(void *context, char name[BENCH_NAME_BYTES])
+{
+    static unsigned items;
+    (void)context;
+    snprintf(name, BENCH_NAME_BYTES, "item-%d-%u", getpid(), items++);
+    return write_file(name, O_EXCL);
+}
+
+static int take_plainly(void *context, const char *name)
+{
+    (void)context;
+    return read_file(name) != 0 || unlink(name) != 0;
+}
+
+/* Commits the line in place->made, and leaves the result there. */
+static int commit_line(struct place *place)
+{
+    const ssize_t len = write(place->fd, place->made, strlen(place->made)) < 0
+                            ? 0
+                            : read(place->fd, place->made, sizeof place->made - 1);
+    place->made[len > 0 ? len : 0] = '\0';
+    return strncmp(place->made, "1 done", strlen("1 done"));
+}
+
+static int put_by_txn(void *context, char name[BENCH_NAME_BYTES])
+{
+    struct place *place = context;
+    snprintf(place->made, sizeof place->made, "create -s item- %.*s\n", BENCH_VALUE_BYTES, bench_value());
+    return commit_line(place) != 0 || sscanf(place->made, "%*[^/]/%47s", name) != 1;
+}
+
+static int take_by_txn(void *context, const char *name)
+{
+    struct place *place = context;
+    snprintf(place->made, sizeof place->made, "rm %s\n", name);
+    return read_file(name) != 0 || commit_line(place) != 0;
 }
 
 /* The watcher: it reads events as they come, and says when. */
@@ -347,6 +397,10 @@ int main(int argc, char **argv)
     static const struct bench_step steps[] = {{"write", step_write}, {"create", step_create}, {"mkdir", step_mkdir},
                                               {"stat", step_stat},   {"cat", step_cat},       {"lock", step_lock},
                                               {"ask", step_ask},     {"disk", step_disk},     {NULL, NULL}};
+    static const struct bench_queue plain = {put_plainly, take_plainly}, txn = {put_by_txn, take_by_txn};
+    if (argc == 6 && bench_is_queue(argv[1]))
+        return bench_queue(argv[1], &(struct bench_work){.begin = begin_queue, .end = free, .arg = argv[2]},
+                           strcmp(argv[5], "txn") == 0 ? &txn : &plain, (unsigned)atoi(argv[3]), atof(argv[4]));
     if (argc == 4 && strcmp(argv[1], "sights") == 0)
         return make_sights(argv[2], atoi(argv[3]));
     if (argc == 6 && strcmp(argv[1], "look") == 0)
@@ -360,6 +414,7 @@ int main(int argc, char **argv)
         bench_fail("usage: bench_mount write|create|mkdir|stat|cat|read|lock|ask|disk DIR PROCESSES SECONDS\n"
                    "       bench_mount write|create|mkdir DIR PROCESSES SECONDS siblings\n"
                    "       bench_mount OPERATION|look DIR-A DIR-B COUNT turns\n"
+                   "       bench_mount produce|queue DIR PROCESSES SECONDS plain|txn\n"
                    "       bench_mount sights DIR COUNT\n"
                    "       bench_mount event|handover DIR-A DIR-B COUNT");
     if (strcmp(argv[1], "event") == 0)

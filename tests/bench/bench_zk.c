@@ -5,6 +5,7 @@
  *   fresh SERVERS PROCESSES SECONDS            sync and get
  *   create|empty SERVERS PROCESSES SECONDS     create and delete, with a value or without
  *   lock SERVERS PROCESSES SECONDS             lock and unlock, by ZooKeeper's recipe
+ *   produce|queue SERVERS PROCESSES SECONDS    see bench_queue: a sequential create; a get and a delete
  *   handover SERVERS COUNT                     from the call of unlock in one client to the lock in another
  *   pipe SERVERS OUTSTANDING SECONDS           sets by one client, that many outstanding
  *   ceiling SERVERS OUTSTANDING SECONDS        as pipe, but exists, which no server logs: the client's limit
@@ -93,7 +94,7 @@ static void end(void *context)
 static int step_set(void *context)
 {
     struct place *place = context;
-    return zoo_set(place->zk, place->file, value, sizeof value, -1);
+    return zoo_set(place->zk, place->file, bench_value(), BENCH_VALUE_BYTES, -1);
 }
 
 static int step_get(void *context)
@@ -140,6 +141,28 @@ static int step_create(void *context)
 static int step_empty(void *context)
 {
     return create_and_delete(context, 0);
+}
+
+static int put_item(void *context, char name[BENCH_NAME_BYTES])
+{
+    return zoo_create(((struct place *)context)->zk, "/item-", bench_value(), BENCH_VALUE_BYTES, &ZOO_OPEN_ACL_UNSAFE,
+                      ZOO_PERSISTENT_SEQUENTIAL, name, BENCH_NAME_BYTES);
+}
+
+static void got_item(int code, const char *data, int len, const struct Stat *stat, const void *context)
+{
+    (void)data;
+    (void)stat;
+    (void)context;
+    if (code != ZOK || len != BENCH_VALUE_BYTES)
+        bench_fail("bench_zk: get: %s", zerror(code));
+}
+
+/* The two requests are sent together. The consumer has its producer's server, so it needs no sync. */
+static int take_item(void *context, const char *name)
+{
+    zhandle_t *zk = ((struct place *)context)->zk;
+    return zoo_aget(zk, name, 0, got_item, NULL) != ZOK || zoo_delete(zk, name, -1) != ZOK;
 }
 
 /* --- many outstanding --- */
@@ -397,6 +420,9 @@ int main(int argc, char **argv)
     sem_init(&seen, 0, 0);
     if (work.step != NULL && argc == 5)
         return bench_run(&work, (unsigned)atoi(argv[3]), atof(argv[4]));
+    if (bench_is_queue(name) && argc == 5)
+        return bench_queue(name, &work, &(struct bench_queue){put_item, take_item}, (unsigned)atoi(argv[3]),
+                           atof(argv[4]));
     if (strcmp(name, "handover") == 0 && argc == 4)
         return bench_handover(&work, &(struct bench_lock){lock, unlock, has_waiter}, atoi(argv[3]));
     if ((strcmp(name, "pipe") == 0 || strcmp(name, "ceiling") == 0) && argc == 5)
