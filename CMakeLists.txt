@@ -235,6 +235,8 @@ install(FILES fs/man/pactctl.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES fs/man/pactfs-semantics.7 replica/man/pactfs-operations.7 replica/man/pactfs-zookeeper.7
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
 install(FILES fs/man/pactfs.8 replica/man/pactd.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(FILES .package/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME pactctl)
+install(FILES .package/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _pactctl)
 install(FILES README.md RELEASES.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 file(GLOB recipes LIST_DIRECTORIES false CONFIGURE_DEPENDS examples/*)
 list(FILTER recipes EXCLUDE REGEX "(/can-mount|/packages|/quickstart[^/]*|[.]service|[.]md)$") # The first three serve the build.

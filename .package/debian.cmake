@@ -5,7 +5,9 @@ set(root ${CPACK_TEMPORARY_INSTALL_DIRECTORY})
 set(ENV{DESTDIR}) # file(INSTALL) would add it
 set(doc ${root}/usr/share/doc/pactfs)
 file(INSTALL ${here}/pactd.conf DESTINATION ${root}/usr/share/pactfs)
+file(INSTALL ${here}/updatedb.conf DESTINATION ${root}/usr/lib/systemd/system/plocate-updatedb.service.d RENAME pactfs.conf)
 file(INSTALL ${here}/copyright DESTINATION ${doc})
+file(RENAME ${root}/usr/share/zsh/site-functions ${root}/usr/share/zsh/vendor-completions)
 # The license is one that Debian has already, and pages of the manual are compressed there.
 file(REMOVE ${doc}/LICENSE)
 string(TIMESTAMP now "%a, %d %b %Y %H:%M:%S +0000" UTC)

@@ -25,6 +25,7 @@ enum audit_event {
     AUDIT_WITHDRAWN = 13,
     AUDIT_JOINED = 14,
     AUDIT_HOST_REVOKED = 15,
+    AUDIT_SESSION_ENDED = 16,
     AUDIT_EVENTS
 };
 

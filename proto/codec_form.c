@@ -92,7 +92,7 @@ static int check_op(const struct request *op, struct tally *tally)
     case OP_SET_QUOTA:
         return check_where(&op->set_quota.at);
     case OP_CHECK:
-        return check_where(&op->check.at);
+        return op->check.unchanged.len > LIMIT_CHECKED_BYTES ? ERR_TOO_BIG : check_where(&op->check.at);
     case OP_LINK:
         return check_link(&op->link);
     case OP_SET_ACL:

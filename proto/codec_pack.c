@@ -196,6 +196,8 @@ static Pact__Check *pack_check(struct arena *arena, const struct op_check *from)
     to->at = pack_where(arena, &from->at);
     to->version = from->version;
     to->must_not_exist = from->must_not_exist;
+    to->since_zxid = from->since_zxid;
+    to->unchanged = pack_bytes(from->unchanged);
     to->expect_id = from->expect_id;
     return to;
 }

@@ -152,6 +152,8 @@ static bool unpack_check(const Pact__Check *from, struct op_check *to)
 {
     to->version = from->version;
     to->must_not_exist = from->must_not_exist;
+    to->since_zxid = from->since_zxid;
+    to->unchanged = unpack_bytes(from->unchanged);
     to->expect_id = from->expect_id;
     return unpack_where(from->at, &to->at);
 }

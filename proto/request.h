@@ -351,7 +351,15 @@ struct op_check {
      * must_not_exist. State version 11.
      */
     uint64_t expect_id;
+    /*
+     * 0, or a zxid after which no znode of `unchanged` has been changed, moved or deleted, else BAD_VERSION. It needs
+     * `expect_id`. The list has ids of eight little-endian bytes. An id with CHECK_NAMES also stands for the names in
+     * that directory. State version 16.
+     */
+    uint64_t since_zxid;
+    struct bytes unchanged;
 };
+#define CHECK_NAMES (UINT64_C(1) << 63)
 
 /*
  * The nonce makes this idempotent: a second request with a known nonce gives the same session, or ACCESS if the hash of

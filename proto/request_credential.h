@@ -35,7 +35,8 @@ enum credential_action {
     /* Ends the shared keys of the principal `name`, and keeps its hosts and invitations. It needs full access. */
     CREDENTIAL_RETIRE_SHARED = 6,
     /* Only replicas submit this: `session` has attached with the key of the host `id`, from `address` and with the
-     * program version `release`. An id of 0 stands for a key that no host owns. */
+     * program version `release`. An id of 0 stands for a key that no host owns. From state version 16 on, a session of
+     * 0 stands for a client that only reads. */
     CREDENTIAL_SEEN = 7,
     /* The following actions need state version 15. */
     /* Gives the session's host the new `key`, which was made `under` a new replica.key. The present key, which was made
@@ -50,7 +51,11 @@ enum credential_action {
     CREDENTIAL_PRUNE = 10,
     /* Works like CREDENTIAL_RETIRE_SHARED, but keeps the newest granted key. Gives NO_NODE if there is none. */
     CREDENTIAL_RETIRE_OLD = 11,
-    CREDENTIAL_LAST = CREDENTIAL_RETIRE_OLD
+    /* Asks the replicas to renew `session` no more, so that it expires. The state does not change, so a replica may
+     * forget the request. It needs full access, or the session's principal. The errors are NO_NODE, and NOT_PERMITTED.
+     * State version 16. */
+    CREDENTIAL_END_SESSION = 12,
+    CREDENTIAL_LAST = CREDENTIAL_END_SESSION
 };
 
 /* The action says which fields count. */

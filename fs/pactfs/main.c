@@ -1,4 +1,5 @@
 /* pactfs: a mount as a daemon. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -46,6 +47,28 @@ static const char *find_mountpoint(const char *given, struct stat *attributes)
 
 /* --- the background --- */
 
+/* A file may be given as /dev/fd/N. The path may be NULL. */
+static bool names_descriptor(int fd, const char *path)
+{
+    const char *at = path ? strstr(path, "/fd/") : NULL;
+    return at && strtol(at + strlen("/fd/"), NULL, 10) == fd;
+}
+
+/* A daemon must not keep its caller's locks and pipes. All of our own descriptors have FD_CLOEXEC. */
+static void close_inherited(const struct options *options)
+{
+    DIR *directory = opendir("/proc/self/fd");
+    if (!directory)
+        return;
+    for (const struct dirent *entry; (entry = readdir(directory));) {
+        const int fd = (int)strtol(entry->d_name, NULL, 10);
+        if (fd > STDERR_FILENO && fcntl(fd, F_GETFD) == 0 && !names_descriptor(fd, options->mount.key_file) &&
+            !names_descriptor(fd, options->server_file))
+            close(fd);
+    }
+    closedir(directory);
+}
+
 /* Forks. In the child it returns the descriptor on which to say that the mount answers; the parent waits for that
  * and ends with the status. Until then the child stays in the caller's process group: an autofs at the mountpoint lets
  * only the group of who mounts pass, and all others wait for the mount. */
@@ -84,5 +107,9 @@ int main(int argc, char **argv)
     options.mount.mountpoint = find_mountpoint(options.mountpoint, &options.mount.covered);
     if (!options.mount.mountpoint)
         return status_of_failed_start(&options);
+    if (mount_would_stack(options.mount.mountpoint))
+        return STATUS_USAGE;
+    if (!options.foreground)
+        close_inherited(&options);
     return supervise(&options, options.foreground ? -1 : go_to_background());
 }

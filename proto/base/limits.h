@@ -51,6 +51,7 @@
 #define LIMIT_TXN_ATTEMPTS         16u /* a mount checks a transaction's permissions again if its nodes are replaced */
 #define LIMIT_CONFIG_BYTES         (1u * MIB)
 /* operations of a multi, except a ZooKeeper client's from state version 7 on */
+#define LIMIT_CHECKED_BYTES        (512u * KIB) /* the ids of one op_check */
 #define LIMIT_MULTI_OPS            1024u
 #define LIMIT_EDITS                1024u  /* the edits of one write or one multi, in the same cases */
 #define LIMIT_LARGE_MULTI          16384u /* operations of a multi from state version 7 on: a ZooKeeper client's */
@@ -112,6 +113,7 @@
 #define DEFAULT_CLIENT_TIMEOUT_MIN_MS 4000u  /* the least that ZooKeeper grants by default */
 #define MOUNT_ANSWER_WAIT_MS          10000u /* pactctl lock waits this long for a local mount to name its cluster */
 #define MOUNT_SYNC_WAIT_MS            30000u /* and this long for the mounts of its cluster to catch up */
+#define JOB_DRAIN_MS                  10000u /* and this long for the readers of a finished job's pipes */
 #define LIMIT_SESSION_TIMEOUT_MAX_MS  300000u
 #define DEFAULT_SESSION_TIMEOUT_MS    10000u
 #define DEFAULT_OP_TIMEOUT_MS         10000u

@@ -87,14 +87,21 @@ static void on_port_up(void *arg)
     peer->port->events.up(peer->port->events.arg, peer);
 }
 
+static void tell_refused(const struct port *port, const struct route *route, int code)
+{
+    char address[LIMIT_ADDRESS_BYTES + 1];
+    sp_route_address(port->sp, route, address, sizeof address);
+    if (port->events.refused != NULL)
+        port->events.refused(port->events.arg, code, address);
+}
+
 static void on_port_down(void *arg, int code)
 {
     struct peer *peer = arg;
     struct port *port = peer->port;
     tend_by(peer, 0);
     if (!peer->up) {
-        if (port->events.refused != NULL)
-            port->events.refused(port->events.arg, code);
+        tell_refused(port, &peer->route, code);
         return;
     }
     set_up(peer, false);
@@ -285,8 +292,7 @@ static struct peer *peer_of(struct port *port, const struct route *route, const 
         peer = admit(port, route, at, len);
     if (frame.type == FRAME_HELLO && peer == NULL) {
         reject(port, route, at, len, ERR_TOO_MANY);
-        if (port->events.refused != NULL)
-            port->events.refused(port->events.arg, ERR_TOO_MANY);
+        tell_refused(port, route, ERR_TOO_MANY);
     }
     if (frame_sealed(&frame)) /* of a connection or a replica that is no more: wakes the client, which then looks */
         reject(port, route, NULL, 0, ERR_UNREACHABLE);

@@ -22,7 +22,8 @@ struct port_events {
     void (*up)(void *arg, struct peer *peer);
     void (*down)(void *arg, struct peer *peer, int code); /* the peer is gone after this returns */
     void (*message)(void *arg, struct peer *peer, const void *message, size_t len);
-    void (*refused)(void *arg, int code); /* someone was turned away: BAD_KEY, BAD_FORMAT, TOO_MANY; may be NULL */
+    /* Someone was turned away with BAD_KEY, BAD_FORMAT or TOO_MANY. It may be NULL. */
+    void (*refused)(void *arg, int code, const char *address);
     int (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]); /* as link_events.key */
     /* Whether another link with this key may come up. It is asked at the HELLO, and again once the key is shown. NULL:
      * there is room for LIMIT_LINKS. */

@@ -69,3 +69,17 @@ bool mountinfo_next(struct mountinfo *table)
             return true;
     return false;
 }
+
+enum mounted mountinfo_top(const char *point)
+{
+    struct mountinfo table;
+    enum mounted top = MOUNTED_NOTHING;
+    mountinfo_open(&table, 0);
+    while (mountinfo_next(&table))
+        if (strcmp(table.point, point) == 0) /* The last one is on top. */
+            top = strcmp(table.source, MOUNT_PLACEHOLDER) == 0 ? MOUNTED_PLACEHOLDER
+                  : strcmp(table.type, MOUNT_TYPE) == 0        ? MOUNTED_PACTFS
+                                                               : MOUNTED_OTHER;
+    mountinfo_close(&table);
+    return top;
+}

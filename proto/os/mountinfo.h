@@ -22,4 +22,10 @@ bool mountinfo_open(struct mountinfo *table, pid_t pid);
 bool mountinfo_next(struct mountinfo *table);
 void mountinfo_close(struct mountinfo *table);
 
+#define MOUNT_TYPE        "fuse.pactfs"
+#define MOUNT_PLACEHOLDER "pactfs-placeholder" /* The source of the empty filesystem that stands in for a mount. */
+enum mounted { MOUNTED_NOTHING, MOUNTED_PLACEHOLDER, MOUNTED_PACTFS, MOUNTED_OTHER };
+/* Returns what is on top at exactly this path. It asks no filesystem. */
+enum mounted mountinfo_top(const char *point);
+
 #endif

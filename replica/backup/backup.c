@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "proto/base/memory.h"
 #include "replica/state/base/hash.h"
 #include "replica/state/base/wire.h"
 #include "replica/state/load/loader.h"
@@ -189,4 +190,14 @@ int backup_read(FILE *from, struct backup_info *info, struct state **state, char
         code = read_state(&reader, info, state);
     free(reader.block);
     return code;
+}
+
+bool backup_read_info(FILE *from, struct backup_info *info)
+{
+    char text[256];
+    struct backup_reader reader = {
+        .from = from, .block = mem_alloc(BACKUP_BLOCK_BYTES), .text = text, .text_len = sizeof text};
+    const int code = read_file_head(&reader, info);
+    free(reader.block);
+    return code == ERR_OK;
 }

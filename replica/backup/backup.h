@@ -39,5 +39,7 @@ int backup_write(struct state *state, int64_t taken_ns, FILE *to);
  * the caller owns *state. Otherwise it returns ERR_IO, ERR_CORRUPT or ERR_BAD_FORMAT with a message in `text`.
  */
 int backup_read(FILE *from, struct backup_info *info, struct state **state, char *text, size_t text_len);
+/* Reads only the description at the start of a backup. Returns false if the file does not begin with one. */
+bool backup_read_info(FILE *from, struct backup_info *info);
 
 #endif

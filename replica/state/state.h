@@ -25,7 +25,7 @@
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
     STATE_VERSION_SPARING = 15, /* SUBSCRIBE_NEXT_CONTENT, VIEW_LAST_CONTENT, and bodies without a draft */
-    STATE_VERSION = 15,
+    STATE_VERSION = 16,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -70,6 +70,9 @@ enum {
     STATE_VERSION_DELETE_UNUSED = 15,
     STATE_VERSION_SPARING_EDITS = 15,  /* EDIT_GROW and EDIT_REMOVE_HEAD */
     STATE_VERSION_EMPTY_REWRITES = 15, /* node_stat.rewrites also counts the rewrite of an empty file */
+    STATE_VERSION_READ_CHECKS = 16,    /* op_check.since_zxid */
+    STATE_VERSION_END_SESSION = 16,    /* CREDENTIAL_END_SESSION */
+    STATE_VERSION_SEEN_READERS = 16,   /* CREDENTIAL_SEEN without a session */
 };
 
 struct state;

@@ -25,7 +25,8 @@ set(mount_fast posix fsx one_process closing writeback written_files truncations
 # Together these use most of what the programs can do, so they run under the sanitizers. The others do so with --soak.
 set(mount_essential at backup borders crowd missed missed_by_name borders_by_name export fsx fsx_tree subscriptions links locks
                     members metrics one_process open_files posix processes restore session versions_reads versions_rights versions_sync
-                    grace txn txn_lifetimes busy_writers zookeeper apply traffic lost_writes status_files outage_calls)
+                    grace txn txn_lifetimes busy_writers zookeeper apply traffic lost_writes status_files outage_calls
+                    apply_others backup_rotation plain_twins sessions_end reloads)
 
 # These make no mount and need no root, so they run on any machine.
 set(mount_unprivileged alerts backup clock import_check long_close pactctl_large pactctl_quotes refused_writes shares timed_checks

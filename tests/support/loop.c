@@ -50,8 +50,9 @@ static void server_message(void *arg, struct peer *peer, const void *message, si
     assert_int_equal(peer_send(peer, message, len, loop_now_ms()), ERR_OK);
 }
 
-static void server_refused(void *arg, int code)
+static void server_refused(void *arg, int code, const char *address)
 {
+    (void)address;
     struct loop_server *server = arg;
     server->refused++;
     server->refused_code = code;

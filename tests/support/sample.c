@@ -385,6 +385,8 @@ void sample_request(struct sample *sample, enum op_kind kind, struct request *to
         to->check =
             (struct op_check){.at = where(sample), .version = signed_number(sample), .must_not_exist = coin(sample)};
         to->check.expect_id = number(sample);
+        to->check.since_zxid = to->check.expect_id / 2;
+        to->check.unchanged = to->check.since_zxid ? to->check.at.path : (struct bytes){0};
         break;
     case OP_LINK:
         to->link.of = where(sample);

@@ -407,7 +407,10 @@ static void make_member_request(struct workload *workload, struct request *reque
 {
     if (chance(workload, 40)) {
         request->kind = OP_SET_STATE_VERSION;
-        request->state_version = (uint32_t)workload_random(workload, STATE_VERSION + 2);
+        /* No request of this workload tells the later versions apart, so the newest stands for all of them. */
+        const uint32_t drawn = (uint32_t)workload_random(workload, STATE_VERSION_DELETE_UNUSED + 2);
+        request->state_version =
+            drawn < STATE_VERSION_DELETE_UNUSED ? drawn : drawn + STATE_VERSION - STATE_VERSION_DELETE_UNUSED;
         return;
     }
     request->kind = OP_SET_MEMBER;

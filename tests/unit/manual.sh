@@ -24,12 +24,13 @@ fi
 options() { grep -oE -- '(^|[[:space:],[])--[a-z][a-z-]+' | grep -oE -- '--[a-z-]+' | sort -u; }
 text_of() { mandoc -T utf8 "$1" | sed 's/.\x08//g'; }
 
-helps=$(for program in pactd pactfs pactctl; do "$build/$program" --help; done)
+help_of() { if [[ $1 == pactctl ]]; then "$build/pactctl" help all; else "$build/$1" --help; fi; }
+helps=$(for program in pactd pactfs pactctl; do help_of $program; done)
 for page in replica/man/pactd.8 fs/man/pactfs.8 fs/man/pactctl.1; do
     text=$(text_of "$page")
     while read -r option; do
         grep -qF -- "$option" <<<"$text" || fault "$page does not tell $option"
-    done < <("$build/$(basename "${page%.*}")" --help | options)
+    done < <(help_of "$(basename "${page%.*}")" | options)
 done
 for page in replica/man/* fs/man/pactfs.8 fs/man/pactctl.1; do
     while read -r option; do
@@ -40,7 +41,7 @@ done
 while read -r command; do
     grep -qE "^ +$command( |$)" < <(text_of fs/man/pactctl.1) ||
         fault "pactctl.1 does not tell the command $command"
-done < <("$build/pactctl" --help | sed -nE 's/^  ([a-z]+) .*/\1/p')
+done < <(help_of pactctl | sed -nE 's/^  ([a-z]+) .*/\1/p')
 while read -r option; do
     "$build/pactfs" --help | grep -qw -- "$option" || fault "pactfs --help does not tell -o $option"
 done < <(text_of fs/man/pactfs.8 | sed -nE 's/^ +-o ([a-z_]+).*/\1/p')

@@ -115,7 +115,6 @@ static char *parse_create(int count, char **words, struct request *request, stru
     if (op->lifetime.sequential && op->at.path.len > 0 && ((const char *)op->at.path.at)[op->at.path.len] == '/')
         op->at.path.len++; /* in that directory, named by its number alone */
     op->kind = value && !directory && !op->lifetime.container ? KIND_FILE : KIND_DIRECTORY;
-    op->mode = op->kind == KIND_FILE ? FILE_MODE : DIRECTORY_MODE;
     op->lifetime.sequence_at = op->lifetime.sequential ? last_name_bytes(op->at) : 0; /* behind the name */
     if (value)
         op->data = (struct bytes){words[optind + 1], strlen(words[optind + 1])};

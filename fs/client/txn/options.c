@@ -32,8 +32,10 @@ static const struct {
     {NULL, "--as", "UID:GID as numbers"},
     {NULL, "--at", MOMENT},
     {NULL, "--config-dir", "a directory"},
+    {NULL, "--exclude", "a pattern, such as *.md or /tests"},
     {NULL, "--expires", "a duration, such as 1h"},
     {NULL, "--from", "a backup file"},
+    {NULL, "--if-plan", "the 16 hexadecimal digits that -n has printed"},
     {NULL, "--if-version", "a version number of 0 or more"},
     {NULL, "--key", "a key file"},
     {NULL, "--key-out", "the name of a new file"},
@@ -41,8 +43,10 @@ static const struct {
     {NULL, "--name", "the name of a host"},
     {NULL, "--retain", "a number of at least 1"},
     {NULL, "--servers", "HOST:CLIENTPORT[,…] or embedded:DIR"},
+    {NULL, "--settle", "MIN or MIN:MAX, in ascending order and up to a day, such as 1s:10s"},
     {NULL, "--since", MOMENT},
     {NULL, "--to", MOMENT},
+    {NULL, "--undo", "CLUSTER:ZXID[,ZXID…], as apply or revert has printed it"},
     {NULL, "--unseen", "a duration, such as 720h"},
 };
 
@@ -87,7 +91,7 @@ static void print_refusal(FILE *to, const char *command)
                  : is_known ? mem_format("--%s", option->name)
                             : mem_format("%.*s", len, last.word);
     if (!is_known) {
-        fprintf(to, "unknown option %s; pactctl --help lists the options", name);
+        fprintf(to, "unknown option %s; pactctl help all lists the options", name);
     } else {
         fprintf(to, "%s takes %s", name,
                 is_long && option->has_arg == no_argument ? "no value" : accepted_by(command, name));
@@ -126,7 +130,7 @@ char *find_repeat(int count, char **words, const char *letters, const struct opt
          index = -1) {
         assert(index < LONG_OPTIONS_MAX);
         const char **value = index >= 0 ? &of_names[index] : &of_letters[(unsigned char)c];
-        if (c == '?' || optarg == NULL)
+        if (c == '?' || optarg == NULL || (index >= 0 && strcmp(options[index].name, "exclude") == 0))
             continue;
         if (*value != NULL && strcmp(*value, optarg) != 0)
             wrong = refuse_repeat(words[0], c, index >= 0 ? options[index].name : NULL);

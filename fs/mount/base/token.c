@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 #include "proto/base/limits.h"
 #include "proto/base/quantity.h"
@@ -143,6 +144,19 @@ int token_parse(const char *name, struct token_name *to)
     to->name[to->len] = 0;
     int code = settle_lifetime(&to->tokens);
     return code != ERR_OK ? code : check_final(to);
+}
+
+bool token_is_mistyped(const char *name)
+{
+    enum { ALIKE_LETTERS = 3 };
+    for (const char *at = strchr(name, '{'); at && strchr(at, '}'); at = strchr(at, '{')) {
+        at++;
+        for (enum word word = WORD_SEQ; word <= WORD_OWNER; word++)
+            if (!strncasecmp(at + strspn(at, " "), words[word], ALIKE_LETTERS + (word == WORD_CONTAINER ? 2 : 0)) &&
+                word_at(at, strlen(at)) == WORD_NONE)
+                return true;
+    }
+    return false;
 }
 
 int token_policy(struct bytes policy, struct tokens *tokens)

@@ -26,6 +26,9 @@ struct token_name {
  * or ".." or nothing at all remains; ERR_NAME_TOO_LONG if the final name would exceed 255 bytes. */
 int token_parse(const char *name, struct token_name *to);
 
+/* Returns whether a name has a part such as {Ephemeral} or {sequence}, which is no token but begins like one. */
+bool token_is_mistyped(const char *name);
+
 /* Reads a directory's policy: tokens with optional white space between, {owner} without a number. An empty one says
  * nothing and is fine. ERR_OK or ERR_INVALID. */
 int token_policy(struct bytes policy, struct tokens *tokens);

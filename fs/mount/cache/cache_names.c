@@ -88,12 +88,13 @@ void cache_names_expire(struct cache_names *names, uint64_t id)
     client_unlock(names->mount->client);
 }
 
-size_t cache_names_wait(struct cache_names *names, const uint64_t **directories)
+size_t cache_names_wait(struct cache_names *names, bool at_once, const uint64_t **directories)
 {
-    const size_t count = names->count && !expiry_wait(names->expiry, EXPIRE_MS) ? names->count : 0;
+    const size_t count = names->count && (at_once || !expiry_wait(names->expiry, EXPIRE_MS)) ? names->count : 0;
     if (count)
         atomic_store(&names->overdue, names->ticket);
-    names->count = 0;
+    if (!at_once)
+        names->count = 0;
     *directories = names->parents;
     return count;
 }

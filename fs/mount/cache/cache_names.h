@@ -15,8 +15,9 @@ void cache_names_free(struct cache_names *names);
  * entry has removed, and the present name of a znode. */
 void cache_names_changed(struct cache_names *names, const struct changes *changes);
 void cache_names_expire(struct cache_names *names, uint64_t id);
-/* Waits a moment for the queued names. If they are overdue then, it lends their directories, and returns how many. */
-size_t cache_names_wait(struct cache_names *names, const uint64_t **directories);
+/* Waits a moment for the queued names, unless they count as overdue `at_once`. If they are overdue then, it lends their
+ * directories, and returns how many. */
+size_t cache_names_wait(struct cache_names *names, bool at_once, const uint64_t **directories);
 
 /* Returns the ticket if its name has not expired yet, and else 0. Ticket 0 stands for the last overdue name. */
 uint64_t cache_names_overdue(struct cache_names *names, uint64_t ticket);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/commit/announce.h"
 #include "fs/mount/ops/ghost_route.h"
@@ -200,16 +201,13 @@ bool mount_is_dead(const char *mountpoint)
     return statfs(mountpoint, &statfs_of) && (errno == ENOTCONN || errno == ECONNABORTED);
 }
 
-static bool is_placeholder(const char *mountpoint)
+bool mount_would_stack(const char *mountpoint)
 {
-    struct mountinfo table;
-    bool found = false;
-    mountinfo_open(&table, 0);
-    while (mountinfo_next(&table))
-        if (!strcmp(table.point, mountpoint))
-            found = !strcmp(table.source, MOUNT_PLACEHOLDER); /* The last one is on top. */
-    mountinfo_close(&table);
-    return found;
+    if (!getenv("PACTFS_UNIT") || mountinfo_top(mountpoint) != MOUNTED_PACTFS || mount_is_dead(mountpoint))
+        return false;
+    log_at(LOG_ERR, "another pactfs serves %s; after pactctl init or join, the unit to restart is pactfs@mnt-pact",
+           mountpoint);
+    return true;
 }
 
 /* Detaches a dead mount. Without root, only the setuid fusermount3 may do that. */
@@ -251,10 +249,11 @@ static int mount_over_dead(struct fuse_session *session, const struct mount_opti
 
 struct fuse_session *mount_attach(const struct mount_options *options)
 {
-    struct fuse_session *session = attach_session(options, NULL);
+    struct fuse_session *session = mount_would_stack(options->mountpoint) ? NULL : attach_session(options, NULL);
     if (!session)
         return NULL;
-    bool dead = mount_is_dead(options->mountpoint) || (geteuid() == 0 && is_placeholder(options->mountpoint));
+    bool dead = mount_is_dead(options->mountpoint) ||
+                (geteuid() == 0 && mountinfo_top(options->mountpoint) == MOUNTED_PLACEHOLDER);
     if (!(dead ? mount_over_dead(session, options) : mount_anew(session, options))) {
         options->handover->device = attach_device(options->mountpoint);
         return session;

@@ -17,6 +17,7 @@ struct serving {
     struct readers readers;
     struct backlog backlog;
     struct outage outage;
+    bool has_lost_root;            /* The log has said so. Only the client thread uses this. */
     struct saved_file *saved_file; /* These two are NULL without cache=FILE. */
     struct saver *saver;
     bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */

@@ -11,9 +11,6 @@ struct mount;
 enum { MOUNT_FLAGS = 16, MOUNT_KEPT = 16 };
 #define MOUNT_NOSYMFOLLOW "nosymfollow"
 
-/* The source of a mount that only keeps programs out of the mountpoint until pactfs starts. */
-#define MOUNT_PLACEHOLDER "pactfs-placeholder"
-
 /* How the start behaves while no replica answers. With the last two values, the mount is made at once. */
 enum mount_patience {
     MOUNT_GIVES_UP,      /* It fails after op_timeout. */
@@ -74,6 +71,8 @@ static inline bool mount_outlasts_outage(const struct mount_options *options)
 /* Returns whether the daemon of the mount at this path has died. `stat` is no test of that, because the kernel may
  * answer from its cache. */
 bool mount_is_dead(const char *mountpoint);
+/* Returns true, after a message, if this process is a unit that would cover a living pactfs. */
+bool mount_would_stack(const char *mountpoint);
 /* Mounts without serving; the kernel's calls wait for a worker. A dead mount or a placeholder at that path is replaced.
  * Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *mount_attach(const struct mount_options *options);

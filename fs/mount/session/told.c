@@ -135,6 +135,19 @@ static void wake_path_units(struct serving *serving, struct ghosts *ghosts)
     serving->woke_path_units = true;
 }
 
+/* The kernel cannot be given another root. */
+static void look_at_root(struct serving *serving)
+{
+    struct node_stat stat;
+    const bool is_gone = mount_stat(&serving->mount, serving->mount.root, &stat) != ERR_OK;
+    if (is_gone && !serving->has_lost_root)
+        log_at(LOG_ERR,
+               "the directory of root=%s was removed or replaced, or the key may no longer read it: mount %s again "
+               "once it is back",
+               serving->options->root, serving->mount.mountpoint);
+    serving->has_lost_root = is_gone;
+}
+
 /* Unsubscribes from unused nodes, but not while the mount starts: it still needs its root and what the previous worker
  * left. */
 static void on_idle(void *arg)
@@ -146,6 +159,8 @@ static void on_idle(void *arg)
     backlog_idle(backlog_of(arg));
     if (serving->in_use)
         outage_look(&serving->outage, mount, ghosts);
+    if (ghosts && mount->root != ROOT_ID)
+        look_at_root(serving);
     if (ghosts)
         wake_path_units(serving, ghosts);
     if (!ghosts || !ghosts_caught_up(ghosts))

@@ -3,20 +3,33 @@
 
 #include <getopt.h>
 #include <inttypes.h>
+#include <sodium.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #include "fs/pactctl/apply/directory.h"
 #include "fs/pactctl/apply/plan.h"
+#include "fs/pactctl/apply/undo.h"
 #include "fs/pactctl/archive/losses.h"
 #include "fs/pactctl/archive/subtree.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "proto/base/quantity.h"
+
+enum { EXIT_DIFFERS = 3, PLAN_ID_DIGITS = 16, ATTEMPTS = 10 };
 
 struct apply_job {
     struct tool *tool;
     const char *directory, *when, *backup; /* One of these is the source. */
-    bool deletes;
+    struct undo undo;
+    struct exclusions exclusions;
+    bool deletes, tells_drift, shows_private;
+    const char *reviewed; /* The id that the plan must have, or NULL. */
+    char cluster[UNDO_CLUSTER_DIGITS + 1];
+    struct node_stat above; /* The directory above a missing path. */
     struct plan_sending sending;
     char *path; /* "/" or "/a/b" */
     struct tar wanted;
@@ -24,21 +37,66 @@ struct apply_job {
     struct plan plan;
 };
 
+/* Asks for the cluster, and for the bytes below the path, before any tree is loaded. */
+static int survey_job(struct apply_job *job, uint64_t *bytes)
+{
+    struct client_info info;
+    struct node_stat stat;
+    const int code = connect_without_tree(job->tool, FOR_CHANGES, NULL);
+    if (code != EXIT_DONE)
+        return code;
+    client_info(job->tool->client, &info);
+    sodium_bin2hex(job->cluster, sizeof job->cluster, info.cluster, UNDO_CLUSTER_DIGITS / 2);
+    *bytes = ask_stat(job->tool, where_of(job->path), &stat) == ERR_OK ? stat.subtree_bytes : 0;
+    tool_close(job->tool);
+    if (job->undo.count > 0 && strcmp(job->cluster, job->undo.cluster) != 0)
+        return fail("the change was made in cluster %s, but %s is cluster %s; name the right servers with -s",
+                    job->undo.cluster, job->tool->address, job->cluster);
+    return EXIT_DONE;
+}
+
+static uint64_t memory_bytes(void)
+{
+    struct rlimit space = {RLIM_INFINITY, RLIM_INFINITY};
+    getrlimit(RLIMIT_AS, &space);
+    return number_min(space.rlim_cur, (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE));
+}
+
+/* The wrong directory must be refused before it is read into memory. A small excess gets the plan's exact message. */
+static int read_directory(struct apply_job *job, uint64_t present_bytes)
+{
+    char size[SIZE_TEXT_BYTES];
+    uint64_t bytes;
+    int code = directory_measure(job->directory, &job->exclusions, &bytes);
+    if (code == EXIT_DONE && bytes > memory_bytes() / 2)
+        return fail("%s has %s, which is too large to hold; --exclude leaves parts out", job->directory,
+                    size_text(bytes, size));
+    if (code == EXIT_DONE && !job->sending.in_steps && bytes > present_bytes + UINT64_C(4) * STEP_BYTES)
+        return fail("%s has %s, which is too large for one transaction; --exclude leaves parts out, and --steps allows "
+                    "several transactions",
+                    job->directory, size_text(bytes, size));
+    if (code == EXIT_DONE)
+        code = directory_read(job->directory, &job->exclusions, &job->wanted);
+    tar_place(&job->wanted, job->path[1] != '\0' ? job->path : "");
+    return code;
+}
+
 static int read_wanted(struct apply_job *job)
 {
-    if (job->directory != NULL)
-        return directory_read(job->directory, &job->wanted);
+    char before[32];
+    uint64_t present_bytes = 0;
+    int code = survey_job(job, &present_bytes);
+    if (code != EXIT_DONE || job->directory != NULL)
+        return code != EXIT_DONE ? code : read_directory(job, present_bytes);
     struct subtree source = {
         .path = job->path, .when = job->when, .backup = job->backup, .may_be_missing = job->backup == NULL};
-    char text[PATH_MAX];
-    int code = subtree_load(job->tool, &source);
-    struct node_stat stat = {0};
-    if (source.top != NULL)
-        node_stat(source.top, &stat);
-    if (code == EXIT_DONE && stat.ephemeral_owner != 0)
-        code = fail("%s was ephemeral, and cannot come back without its session", job->path);
-    if (code == EXIT_DONE && source.top != NULL && !tar_of_tree(source.top, &job->wanted, text, sizeof text))
-        code = fail("%s", text);
+    if (job->undo.count > 0) {
+        snprintf(before, sizeof before, "0x%" PRIx64, job->undo.zxids[0] - 1);
+        source.when = before;
+    }
+    code = subtree_load(job->tool, &source);
+    if (code == EXIT_DONE)
+        code = subtree_as_tar(&source, &job->wanted);
     state_free(source.state);
     return code;
 }
@@ -54,7 +112,7 @@ static int check_place_of_top(struct apply_job *job)
     }
     if (job->wanted.count == 0)
         fail("warning: %s does not exist, and did not exist then", job->path);
-    else if (ask_stat(job->tool, parent_of(where_of(job->path)), &stat) == ERR_NO_NODE)
+    else if (ask_stat(job->tool, parent_of(where_of(job->path)), &job->above) == ERR_NO_NODE)
         return fail("%s: the directory above does not exist; pactctl mkdir -p creates it", job->path);
     return EXIT_DONE;
 }
@@ -88,8 +146,7 @@ static char *with_option(char *command, const char *option, const char *value)
 static char *undo_command(const struct apply_job *job, const struct tool *given)
 {
     char *command = with_option(with_option(mem_text("pactctl"), "-s", given->servers), "-k", given->key_path);
-    char *revert =
-        mem_format("revert %s--to 0x%" PRIx64, job->sending.in_steps ? "--steps " : "", job->sending.first_zxid - 1);
+    char *revert = mem_format("revert --undo %s:%s", job->cluster, job->sending.zxids);
     command = with_option(command, "--config-dir",
                           strcmp(given->config_dir, DEFAULT_CONFIG_DIR) != 0 ? given->config_dir : NULL);
     command = with_option(command, revert, job->path);
@@ -101,60 +158,134 @@ static int print_outcome(const struct apply_job *job, const char *undo)
 {
     const struct plan_sending *sending = &job->sending;
     json_t *list = job->tool->json ? json_array() : NULL;
-    const int code = plan_print(&job->plan, sending->only_checks, list);
+    const int code = plan_print(&job->plan,
+                                !sending->only_checks ? DIFFS_NONE
+                                : job->shows_private  ? DIFFS_ALL
+                                                      : DIFFS_PUBLIC,
+                                list);
+    char id[PLAN_ID_DIGITS + 1];
+    snprintf(id, sizeof id, "%016" PRIx64, job->plan.id);
     if (code == EXIT_DONE && list != NULL)
-        json_print(json_pack("{s:o,s:O,s:I,s:o?,s:o?}", "path", json_text(job->path, strlen(job->path)), "changes",
+        json_print(json_pack("{s:o,s:O,s:I,s:o?,s:o?,s:s}", "path", json_text(job->path, strlen(job->path)), "changes",
                              list, "transactions", (json_int_t)sending->transactions, "zxid",
                              undo != NULL ? json_integer((json_int_t)sending->last_zxid) : NULL, "undo",
-                             undo != NULL ? json_text(undo, strlen(undo)) : NULL));
+                             undo != NULL ? json_text(undo, strlen(undo)) : NULL, "plan", id));
     else if (code == EXIT_DONE && undo != NULL)
         printf("Done at zxid 0x%" PRIx64 ". To undo the change, run:\n%s\n", sending->last_zxid, undo);
     else if (job->plan.count == 0)
         puts("Nothing differs.");
     json_decref(list);
     fflush(stdout);
+    if (sending->only_checks && job->plan.count > 0 && !job->tool->json && isatty(STDERR_FILENO))
+        fprintf(stderr, "To make this change only while the tree stays as it is, add --if-plan %s\n", id);
     return code;
 }
 
+static int connect_for_job(struct apply_job *job)
+{
+    return connect_without_tree(job->tool, job->sending.only_checks ? FOR_QUERIES : FOR_WRITES, NULL);
+}
+
+/* Compares with the present tree, in place of any earlier plan. */
 static int make_job_plan(struct apply_job *job)
 {
+    const bool is_again = job->present.path != NULL;
+    tool_close(job->tool);
+    plan_free(&job->plan);
+    state_free(job->present.state);
     job->present = (struct subtree){.path = job->path, .may_be_missing = true};
-    int code = read_wanted(job);
+    int code = subtree_load(job->tool, &job->present);
     if (code == EXIT_DONE)
-        code = subtree_load(job->tool, &job->present);
-    if (code == EXIT_DONE)
-        code = connect_without_tree(job->tool, job->sending.only_checks ? FOR_QUERIES : FOR_WRITES, NULL);
-    if (code == EXIT_DONE && !job->sending.only_checks) {
-        code = need_version(client_lock(job->tool->client), STATE_VERSION_DELETE_UNUSED);
-        client_unlock(job->tool->client);
-    }
+        code = connect_for_job(job);
     if (code == EXIT_DONE)
         code = check_place_of_top(job);
-    if (code != EXIT_DONE)
+    const struct plan_sides sides = {job->path,
+                                     job->present.state,
+                                     job->present.top,
+                                     &job->wanted,
+                                     job->deletes,
+                                     is_again,
+                                     job->directory != NULL ? &job->exclusions : NULL,
+                                     job->above.id != 0 ? &job->above : NULL};
+    if (code == EXIT_DONE)
+        code = plan_make(&sides, &job->plan);
+    if (code != EXIT_DONE || job->undo.count == 0)
         return code;
-    tar_place(&job->wanted, job->path[1] != '\0' ? job->path : "");
-    const struct plan_sides sides = {job->path, job->present.state, job->present.top, &job->wanted, job->deletes};
-    return plan_make(&sides, &job->plan);
+    code = undo_narrow(job->tool, &job->undo, &sides, &job->plan);
+    return code == EXIT_DONE ? connect_for_job(job) : code;
+}
+
+static int check_state_version(struct apply_job *job)
+{
+    const uint32_t version = state_version(client_lock(job->tool->client));
+    client_unlock(job->tool->client);
+    if (version >= STATE_VERSION_READ_CHECKS)
+        return EXIT_DONE;
+    if (version < STATE_VERSION_DELETE_UNUSED || job->reviewed != NULL)
+        return fail_as_too_old();
+    if (job->plan.count > 0 && job->plan.condition.since_zxid != 0)
+        fail("warning: until all replicas and mounts are upgraded, a simultaneous change of other znodes goes "
+             "unnoticed");
+    job->plan.condition.since_zxid = 0;
+    return EXIT_DONE;
+}
+
+/* An ephemeral or excluded name that comes or goes fails the condition too. The plan is then the same as before. */
+static int send_job_plan(struct apply_job *job)
+{
+    const uint64_t id = job->plan.id;
+    int code = job->sending.only_checks ? EXIT_DONE : check_state_version(job);
+    for (int attempt = 0; code == EXIT_DONE && job->plan.id == id && attempt < ATTEMPTS; attempt++) {
+        code = plan_send(job->tool, &job->plan, &job->sending);
+        if (code != PLAN_OUTDATED)
+            return code;
+        code = make_job_plan(job);
+    }
+    return code != EXIT_DONE ? code
+                             : fail("%s: somebody has changed this tree meanwhile; nothing was changed", job->path);
+}
+
+/* No condition spans several transactions, so only another comparison shows whether the result is whole. */
+static int check_steps(struct apply_job *job)
+{
+    struct apply_job again = *job;
+    again.plan = (struct plan){0};
+    again.present.state = NULL;
+    again.sending.only_checks = true;
+    int code = make_job_plan(&again);
+    if (code == EXIT_DONE && again.plan.count > 0)
+        code = fail("%s: somebody has changed this znode between the steps", again.plan.items[0].path);
+    plan_free(&again.plan);
+    state_free(again.present.state);
+    return code;
 }
 
 /* With -n, the plan is shown even if the command would refuse it. */
 static int carry_out_job(struct apply_job *job)
 {
     const struct tool given = *job->tool;
-    int code = make_job_plan(job);
+    int code = read_wanted(job);
+    if (code == EXIT_DONE)
+        code = make_job_plan(job);
+    if (code == EXIT_DONE && job->reviewed != NULL && strtoull(job->reviewed, NULL, 16) != job->plan.id)
+        code = fail(
+            "%s: the tree or the plan has changed since the review; nothing was changed, and -n shows the new plan",
+            job->path);
     if (code == EXIT_DONE && job->sending.only_checks)
         code = print_outcome(job, NULL);
     if (code == EXIT_DONE)
         code = check_losses(job);
     if (code == EXIT_DONE)
-        code = plan_send(job->tool, &job->plan, &job->sending);
+        code = send_job_plan(job);
+    if (code == EXIT_DONE && job->sending.transactions > 1 && job->directory != NULL)
+        code = check_steps(job);
     char *undo = job->sending.transactions > 0 ? undo_command(job, &given) : NULL;
     if (code == EXIT_DONE && !job->sending.only_checks)
         code = print_outcome(job, undo);
     else if (undo != NULL)
         fail("repeat the command to finish, or undo the steps with %s", undo);
     free(undo);
-    return code;
+    return code == EXIT_DONE && job->tells_drift && job->plan.count > 0 ? EXIT_DIFFERS : code;
 }
 
 static int run_apply_job(struct apply_job *job, const char *path)
@@ -170,45 +301,89 @@ static int run_apply_job(struct apply_job *job, const char *path)
     plan_free(&job->plan);
     state_free(job->present.state);
     tar_free(&job->wanted);
+    free(job->sending.zxids);
     free(job->path);
     return code;
 }
 
+/* A pattern that is misread would let --delete remove what the user wants to keep. */
+static bool is_pattern(const char *text)
+{
+    return *text != '\0' && strchr("! \t'\"", *text) == NULL && strchr(" \t\r\n", text[strlen(text) - 1]) == NULL;
+}
+
+static bool take_apply_value(struct apply_job *job, int letter)
+{
+    switch (letter) {
+    case 'x':
+        job->exclusions.patterns[job->exclusions.count++] = optarg;
+        return is_pattern(optarg);
+    case 'i':
+        job->reviewed = optarg;
+        return strspn(optarg, "0123456789abcdefABCDEF") == PLAN_ID_DIGITS && optarg[PLAN_ID_DIGITS] == '\0';
+    case 'u':
+        return undo_parse(optarg, &job->undo);
+    default:
+        return letter != '?';
+    }
+}
+
 static int parse_apply_options(struct apply_job *job, int count, char **words)
 {
-    static const struct option options[] = {
-        {"delete", no_argument, NULL, 'd'},   {"force", no_argument, NULL, 'f'},      {"steps", no_argument, NULL, 's'},
-        {"to", required_argument, NULL, 't'}, {"from", required_argument, NULL, 'b'}, {0}};
+    static const struct option options[] = {{"delete", no_argument, NULL, 'd'},
+                                            {"force", no_argument, NULL, 'f'},
+                                            {"steps", no_argument, NULL, 's'},
+                                            {"to", required_argument, NULL, 't'},
+                                            {"from", required_argument, NULL, 'b'},
+                                            {"undo", required_argument, NULL, 'u'},
+                                            {"exclude", required_argument, NULL, 'x'},
+                                            {"exit-code", no_argument, NULL, 'e'},
+                                            {"show-private", no_argument, NULL, 'p'},
+                                            {"if-plan", required_argument, NULL, 'i'},
+                                            {0}};
+    job->exclusions.patterns = mem_array((size_t)count, sizeof *job->exclusions.patterns);
     for (int c; (c = option_next(count, words, "+n", options)) != -1;) {
-        if (c == '?')
+        if (!take_apply_value(job, c))
             return usage_if(option_refusal(words[0]));
         job->deletes |= c == 'd';
         job->sending.force |= c == 'f';
-        job->sending.in_steps |= c == 's';
+        job->sending.in_steps |= c == 's' || c == 'u';
+        job->tells_drift |= c == 'e';
+        job->shows_private |= c == 'p';
         job->sending.only_checks |= c == 'n';
         job->when = c == 't' ? optarg : job->when;
         job->backup = c == 'b' ? optarg : job->backup;
     }
-    return EXIT_DONE;
+    return job->tells_drift && !job->sending.only_checks ? usage("--exit-code needs -n") : EXIT_DONE;
+}
+
+static int count_sources(const struct apply_job *job)
+{
+    return (job->when != NULL) + (job->backup != NULL) + (job->undo.count > 0);
+}
+
+static int end_job(struct apply_job *job, int code)
+{
+    free(job->exclusions.patterns);
+    free(job->undo.zxids);
+    return code;
 }
 
 int command_apply(struct tool *tool, int count, char **words)
 {
     struct apply_job job = {.tool = tool};
-    if (parse_apply_options(&job, count, words) != EXIT_DONE)
-        return EXIT_USAGE;
-    if (count - optind != 2 || *words[optind] == '\0' || job.when != NULL || job.backup != NULL)
-        return usage("apply takes a local directory and a path; see pactctl help apply");
+    int code = parse_apply_options(&job, count, words);
+    if (code == EXIT_DONE && (count - optind != 2 || *words[optind] == '\0' || count_sources(&job) > 0))
+        code = usage("apply takes a local directory and a path; see pactctl help apply");
     job.directory = words[optind];
-    return run_apply_job(&job, words[optind + 1]);
+    return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[optind + 1]) : code);
 }
 
 int command_revert(struct tool *tool, int count, char **words)
 {
     struct apply_job job = {.tool = tool, .deletes = true};
-    if (parse_apply_options(&job, count, words) != EXIT_DONE)
-        return EXIT_USAGE;
-    if (count - optind != 1 || (job.when == NULL) == (job.backup == NULL))
-        return usage("revert takes either --to WHEN or --from BACKUP, and a path");
-    return run_apply_job(&job, words[optind]);
+    int code = parse_apply_options(&job, count, words);
+    if (code == EXIT_DONE && (count - optind != 1 || count_sources(&job) != 1 || job.exclusions.count > 0))
+        code = usage("revert takes either --to WHEN or --from BACKUP or --undo CHANGE, and a path");
+    return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[optind]) : code);
 }

@@ -1,6 +1,7 @@
 #include "fs/pactctl/apply/directory.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +11,32 @@
 #include "proto/base/memory.h"
 
 enum { CONTENT_ROOM = LIMIT_FILE_BYTES + 1 };
+
+/* A pattern with two stars lets each star match slashes. */
+static bool matches_path(const char *pattern, const char *path)
+{
+    const char *stars = strstr(pattern, "**/");
+    char *without = stars != NULL ? mem_format("%.*s%s", (int)(stars - pattern), pattern, stars + strlen("**/")) : NULL;
+    const int flags = strstr(pattern, "**") != NULL ? 0 : FNM_PATHNAME;
+    const bool matches = fnmatch(pattern, path, flags) == 0 || (without != NULL && fnmatch(without, path, flags) == 0);
+    free(without);
+    return matches;
+}
+
+bool is_excluded(const struct exclusions *exclusions, const char *path, bool is_directory)
+{
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    bool matches = strcmp(name, ".git") == 0;
+    for (size_t i = 0; i < exclusions->count && !matches && *path != '\0'; i++) {
+        const char *given = exclusions->patterns[i];
+        const bool needs_directory = given[strlen(given) - 1] == '/';
+        char *pattern = mem_copy(given, strlen(given) - needs_directory);
+        const char *below = pattern + (strncmp(pattern, "./", 2) == 0 ? 2 : *pattern == '/');
+        matches = (is_directory || !needs_directory) && matches_path(below, strchr(pattern, '/') != NULL ? path : name);
+        free(pattern);
+    }
+    return matches;
+}
 
 /* Returns the number of bytes, or -1 with errno. */
 static ssize_t read_regular_file(const char *path, char *content)
@@ -28,7 +55,7 @@ static ssize_t read_regular_file(const char *path, char *content)
 
 static int add_local_entry(struct tar *tar, const FTSENT *entry, const char *name, char *content)
 {
-    struct tar_member member = {.path = name, .link = content, .uid = getuid(), .gid = getgid()};
+    struct tar_member member = {.path = name, .link = content, .uid = geteuid(), .gid = getegid()};
     char text[PATH_MAX];
     ssize_t len = 0;
     switch (entry->fts_info) {
@@ -63,7 +90,8 @@ static int by_entry_name(const FTSENT **a, const FTSENT **b)
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-int directory_read(const char *path, struct tar *tar)
+/* Without `tar`, it only measures. */
+static int walk_directory(const char *path, const struct exclusions *exclusions, struct tar *tar, uint64_t *bytes)
 {
     char *top = mem_format("%s/", path), *content = mem_alloc(CONTENT_ROOM); /* The slash demands a directory. */
     FTS *walk = mem_check(fts_open((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, by_entry_name));
@@ -75,13 +103,29 @@ int directory_read(const char *path, struct tar *tar)
             code = errno != 0 ? fail("%s: %s", path, strerror(errno)) : EXIT_DONE;
             break;
         }
-        if (entry->fts_level > 0 && strcmp(entry->fts_name, GIT_DIRECTORY) == 0)
+        const char *name = entry->fts_level > 0 ? entry->fts_path + strlen(top) : "";
+        if (entry->fts_info == FTS_DP)
+            continue;
+        if (is_excluded(exclusions, name, entry->fts_info == FTS_D || entry->fts_info == FTS_DNR))
             fts_set(walk, entry, FTS_SKIP);
-        else if (entry->fts_info != FTS_DP)
-            code = add_local_entry(tar, entry, entry->fts_level > 0 ? entry->fts_path + strlen(top) : "", content);
+        else if (tar != NULL)
+            code = add_local_entry(tar, entry, name, content);
+        else if (entry->fts_info == FTS_F)
+            *bytes += (uint64_t)entry->fts_statp->st_size;
     }
     fts_close(walk);
     free(content);
     free(top);
     return code;
+}
+
+int directory_read(const char *path, const struct exclusions *exclusions, struct tar *tar)
+{
+    return walk_directory(path, exclusions, tar, &(uint64_t){0});
+}
+
+int directory_measure(const char *path, const struct exclusions *exclusions, uint64_t *bytes)
+{
+    *bytes = 0;
+    return walk_directory(path, exclusions, NULL, bytes);
 }

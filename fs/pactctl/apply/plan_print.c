@@ -97,12 +97,16 @@ static void print_plan_item(const struct plan_item *item, struct bytes diff, jso
     json_decref(parts);
 }
 
-int plan_print(const struct plan *plan, bool with_diffs, json_t *list)
+int plan_print(const struct plan *plan, enum plan_diffs diffs, json_t *list)
 {
     for (size_t i = 0; i < plan->count; i++) {
         const struct plan_item *item = &plan->items[i];
-        const bool has_diff = with_diffs && changes_content(item);
+        const bool has_diff = diffs != DIFFS_NONE && changes_content(item);
         size_t len = 0;
+        if (has_diff && item->is_private && diffs != DIFFS_ALL) {
+            print_plan_item(item, bytes_of_text("The file is private; --show-private shows its content.\n"), list);
+            continue;
+        }
         char *diff = has_diff ? unified_diff(item, &len) : NULL;
         if (has_diff && diff == NULL)
             return fail("%s: the program diff is missing or has failed", item->path);

@@ -1,12 +1,14 @@
 /* Turns a plan into operations, and sends those as one transaction or in steps. */
 #include "fs/pactctl/apply/plan.h"
+
+#include "fs/pactctl/tool/explain.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/apply/apply.h"
+#include <inttypes.h>
 
 enum {
     OPERATION_BYTES = 256, /* the allowance for an encoded operation without its path and payload */
-    STEP_BYTES = LIMIT_FILE_BYTES + 512 * KIB,
 };
 
 struct operation_note {
@@ -145,6 +147,26 @@ static void add_create(struct operations *ops)
         add_policy(ops);
 }
 
+/* A process keeps the old znode, as it does after install(1). A local file says nothing about owners and attributes. */
+static void add_replacement(struct operations *ops, const struct node_stat *is, bool force)
+{
+    const struct plan_item *item = ops->item;
+    add_delete(ops, is, force);
+    if (!item->wanted->is_plain) {
+        add_create(ops);
+        return;
+    }
+    struct op_create create = tar_create_operation(item->wanted, ops->at);
+    struct op_xattr xattr = {.at = ops->at};
+    create.uid = is->uid;
+    create.gid = is->gid;
+    create.lifetime.ttl_ms = is->ttl_ms;
+    create.acl = node_acl(item->present);
+    add_operation(ops, (struct request){.kind = OP_CREATE, .create = create}, create.data.len + create.acl.len);
+    for (struct bytes left = node_xattrs(item->present); xattr_next(&left, &xattr.name, &xattr.value);)
+        add_operation(ops, (struct request){.kind = OP_SET_XATTR, .xattr = xattr}, xattr.name.len + xattr.value.len);
+}
+
 static void add_first_operations(struct operations *ops, bool force)
 {
     const struct plan_item *item = ops->item;
@@ -153,6 +175,9 @@ static void add_first_operations(struct operations *ops, bool force)
         node_stat(item->present, &is);
     if (item->action == PLAN_DELETE) {
         add_delete(ops, &is, force);
+    } else if ((item->parts & PART_CONTENT) && !is.any_kind && !item->wanted->has_links &&
+               plan_is_program(item->present)) {
+        add_replacement(ops, &is, force);
     } else if (item->action == PLAN_CHANGE) {
         add_change(ops, &is);
     } else if (item->action == PLAN_CREATE) {
@@ -192,14 +217,29 @@ static void turn_to_item(struct operations *ops, const struct plan *plan, size_t
     ops->edits = edits + 2 * index;
 }
 
+/* The condition counts as a part of the first item, so it is never a step of its own. */
+static void add_condition(struct operations *ops, const struct plan *plan)
+{
+    const struct bytes all = plan->condition.unchanged;
+    for (size_t at = 0; plan->condition.since_zxid != 0 && at < all.len; at += LIMIT_CHECKED_BYTES) {
+        struct request request = {.kind = OP_CHECK, .check = plan->condition};
+        request.check.unchanged =
+            (struct bytes){plan->read + at, (size_t)number_min(all.len - at, LIMIT_CHECKED_BYTES)};
+        add_operation(ops, request, request.check.unchanged.len);
+    }
+}
+
 /* What frees room comes first, so that a quota refuses only a result that is too large. */
 static void build_operations(struct operations *ops, const struct plan *plan, struct edit *edits, bool force)
 {
     for (int frees = 1; frees >= 0; frees--)
         for (size_t i = 0; i < plan->count; i++) {
             turn_to_item(ops, plan, i, edits);
-            if (frees_room(ops->item) == frees)
-                add_first_operations(ops, force);
+            if (frees_room(ops->item) != frees)
+                continue;
+            if (ops->count == 0)
+                add_condition(ops, plan);
+            add_first_operations(ops, force);
         }
     for (size_t i = plan->count; i-- > 0;) {
         turn_to_item(ops, plan, i, edits);
@@ -248,7 +288,7 @@ static int check_operations(const struct operations *ops, bool in_steps)
     return EXIT_DONE;
 }
 
-static const char *reason_of_refusal(int code)
+static const char *reason_of_refusal(struct tool *tool, const char *path, int code)
 {
     switch (code) {
     case ERR_BAD_VERSION:
@@ -261,22 +301,36 @@ static const char *reason_of_refusal(int code)
     case ERR_BUSY:
         return "a grant or a held lock would end, which needs --force";
     default:
-        return error_text(code);
+        return explain_change(tool, where_of(path), code);
     }
+}
+
+const char *plan_outcome(const struct plan_sending *sending)
+{
+    return sending->transactions == 0 ? "nothing was changed" : "the earlier steps were made";
 }
 
 static int send_step(struct tool *tool, const struct operations *ops, size_t first, size_t end,
                      struct plan_sending *sending)
 {
     struct result result = {0};
+    struct progress progress = {.what = "applying, operations"};
+    progress_show(&progress, first, ops->count);
     client_call(tool->client, &(struct request){.kind = OP_MULTI, .multi = {ops->list + first, end - first}}, &result);
+    progress_end(&progress);
     if (result.code != ERR_OK && result.zxid == 0)
         return fail("%s; the change may or may not have been made, and -n shows what is left", error_text(result.code));
+    const size_t failed = result.failed < end - first ? first + result.failed : first;
+    const char *path = ops->notes[failed].item->path;
+    if (result.code == ERR_BAD_VERSION && ops->list[failed].kind == OP_CHECK && ops->list[failed].check.since_zxid != 0)
+        return PLAN_OUTDATED;
     if (result.code != ERR_OK)
-        return fail("%s: %s; %s", ops->notes[result.failed < end - first ? first + result.failed : first].item->path,
-                    reason_of_refusal(result.code), first == 0 ? "nothing was changed" : "the earlier steps were made");
-    if (sending->transactions++ == 0)
-        sending->first_zxid = result.zxid;
+        return fail("%s: %s; %s", path, reason_of_refusal(tool, path, result.code), plan_outcome(sending));
+    char *earlier = sending->zxids;
+    sending->zxids =
+        mem_format("%s%s0x%" PRIx64, earlier != NULL ? earlier : "", earlier != NULL ? "," : "", result.zxid);
+    free(earlier);
+    sending->transactions++;
     sending->last_zxid = result.zxid;
     return EXIT_DONE;
 }

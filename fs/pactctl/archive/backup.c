@@ -106,8 +106,9 @@ static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
 /* No older backup is deleted before the new one has been read back. */
 static int add_to_series(struct tool *tool, const char *directory, int64_t count)
 {
-    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
-        return fail("%s: %s", directory, strerror(errno));
+    const int lock = series_lock(directory);
+    if (lock < 0)
+        return EXIT_FAILED;
     char *path = series_next_path(directory);
     struct state *state = NULL;
     int code = take_backup(tool, path, false);
@@ -118,6 +119,7 @@ static int add_to_series(struct tool *tool, const char *directory, int64_t count
         code = series_trim(directory, path, count);
     }
     free(path);
+    close(lock);
     return code;
 }
 

@@ -1,14 +1,21 @@
 #include "fs/pactctl/archive/backup_series.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <fnmatch.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "proto/os/replace_file.h"
+#include "replica/backup/backup.h"
 
+#define SERIES_NAME  "pactfs-+([0-9])T+([0-9]).+([0-9])Z.backup"
 #define LAST_SUCCESS "pactfs_backup_last_success_timestamp_seconds"
 
 char *series_next_path(const char *directory)
@@ -21,28 +28,97 @@ char *series_next_path(const char *directory)
     return mem_format("%s/pactfs-%s.%03ldZ.backup", directory, date, now.tv_nsec / 1000000);
 }
 
-static int is_of_series(const struct dirent *entry)
+static int list_series(const char *directory, const char *pattern, struct paths *paths)
 {
-    return fnmatch("pactfs-+([0-9])T+([0-9]).+([0-9])Z.backup", entry->d_name, FNM_EXTMATCH) == 0;
+    DIR *entries = opendir(directory);
+    size_t room = 0;
+    if (entries == NULL)
+        return fail("%s: %s", directory, strerror(errno));
+    for (const struct dirent *entry; (entry = readdir(entries)) != NULL;) {
+        if (fnmatch(pattern, entry->d_name, FNM_EXTMATCH) != 0)
+            continue;
+        paths->list = mem_reserve(paths->list, &room, paths->count + 1, sizeof *paths->list);
+        paths->list[paths->count++] = mem_format("%s/%s", directory, entry->d_name);
+    }
+    closedir(entries);
+    return EXIT_DONE;
+}
+
+static int delete_backup(const char *path)
+{
+    return unlink(path) == 0 || errno == ENOENT ? EXIT_DONE : fail("%s: %s", path, strerror(errno));
+}
+
+int series_lock(const char *directory)
+{
+    struct paths partial = {0};
+    const int fd =
+        mkdir(directory, 0700) == 0 || errno == EEXIST ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (fd < 0 || flock(fd, LOCK_EX) != 0) {
+        fail("%s: %s", directory, strerror(errno));
+        return -1;
+    }
+    (void)list_series(directory, SERIES_NAME ".partial", &partial);
+    for (size_t i = 0; i < partial.count; i++)
+        (void)delete_backup(partial.list[i]);
+    free_paths(&partial);
+    return fd;
+}
+
+struct member {
+    const char *path;
+    struct backup_info info;
+};
+
+static bool describe_backup(const char *path, struct member *member)
+{
+    FILE *file = fopen(path, "re");
+    const bool is_known = file != NULL && backup_read_info(file, &member->info);
+    if (file != NULL)
+        fclose(file);
+    member->path = path;
+    return is_known;
+}
+
+/* The zxid decides, because a clock can go back. */
+static int by_age(const void *one, const void *other)
+{
+    const struct member *a = one, *b = other;
+    const int order = number_compare(&b->info.zxid, &a->info.zxid);
+    return order != 0 ? order : strcmp(b->path, a->path);
+}
+
+static bool is_intact(const char *path)
+{
+    struct state *state = NULL;
+    const int code = backup_load(path, &state);
+    state_free(state);
+    return code == EXIT_DONE;
 }
 
 int series_trim(const char *directory, const char *newest, int64_t count)
 {
-    struct dirent **entries;
-    const int found = scandir(directory, &entries, is_of_series, alphasort);
-    int code = EXIT_DONE, left = found;
-    if (found < 0)
-        return fail("%s: %s", directory, strerror(errno));
-    for (int i = 0; i < found; i++) {
-        char *path = mem_format("%s/%s", directory, entries[i]->d_name);
-        const bool goes = left > count && strcmp(path, newest) != 0;
-        if (goes && unlink(path) != 0 && errno != ENOENT)
-            code = fail("%s: %s", path, strerror(errno));
-        left -= goes;
-        free(path);
-        free(entries[i]);
+    struct paths paths = {0};
+    struct member first = {0};
+    int code = describe_backup(newest, &first) ? list_series(directory, SERIES_NAME, &paths)
+                                               : fail("%s cannot be read again", newest);
+    struct member *older = mem_array(paths.count + 1, sizeof *older);
+    size_t found = 0;
+    for (size_t i = 0; i < paths.count; i++)
+        found += strcmp(paths.list[i], newest) != 0 && describe_backup(paths.list[i], &older[found]) &&
+                 memcmp(older[found].info.cluster, first.info.cluster, CLUSTER_ID_BYTES) == 0;
+    if (found + 1 < paths.count)
+        fail("warning: %zu files in %s are no backups of this cluster; they stay until you delete them",
+             paths.count - found - 1, directory);
+    qsort(older, found, sizeof *older, by_age);
+    for (size_t i = 0, kept = 1; i < found && found >= (size_t)count; i++) {
+        if (kept < (size_t)count)
+            kept += is_intact(older[i].path);
+        else if (delete_backup(older[i].path) != EXIT_DONE)
+            code = EXIT_FAILED;
     }
-    free(entries);
+    free(older);
+    free_paths(&paths);
     return code;
 }
 

@@ -8,8 +8,11 @@
 
 /* Returns the path for a backup that is taken now. The caller frees it. */
 char *series_next_path(const char *directory);
-/* Deletes the oldest backups until `count` are left. `newest` is a path of series_next_path, which stays even if the
- * clock has gone back. Files with other names stay too. Returns an exit code. */
+/* Creates the directory, waits for any other run there, and deletes the partial files of killed runs. Returns the
+ * descriptor that holds the lock, or -1 after a message. */
+int series_lock(const char *directory);
+/* Deletes the backups of one cluster that are older than its last `count` intact ones. `newest` is the path of a
+ * verified backup, which names the cluster, and stays in any case. All other files stay too. Returns an exit code. */
 int series_trim(const char *directory, const char *newest, int64_t count);
 /* Writes the time of the last success for Prometheus. A failure only creates a missing file. Returns an exit code. */
 int series_write_metrics(const char *path, bool has_succeeded);

@@ -143,10 +143,14 @@ static int send_changes(struct import *import, bool is_first)
     struct batch *batch = mem_new(sizeof *batch);
     struct zk_znode *znode = NULL;
     int code = EXIT_DONE;
+    struct progress progress = {.what = "importing, znodes"};
     import->sent = 0;
-    while (code == EXIT_DONE && (znode = zk_tree_next(&import->tree, znode)) != NULL)
+    while (code == EXIT_DONE && (znode = zk_tree_next(&import->tree, znode)) != NULL) {
+        progress_show(&progress, import->sent, 0);
         if ((znode->fate == ZK_NEW || znode->fate == ZK_CHANGED) && !zk_is_left_out(znode))
             code = batch_add(import, batch, znode, import->replace || !is_first);
+    }
+    progress_end(&progress);
     if (code == EXIT_DONE)
         code = batch_send(import, batch);
     batch_clear(batch);

@@ -11,6 +11,7 @@
 #include "fs/pactctl/archive/losses.h"
 #include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/explain.h"
 #include "proto/base/memory.h"
 #include "proto/os/stderr_line.h"
 #include "replica/state/apply/apply.h"
@@ -35,6 +36,8 @@ struct tar_job {
     struct request ops[LIMIT_MULTI_OPS];
     const char *paths_of_ops[LIMIT_MULTI_OPS];
     size_t count, bytes;
+    uint64_t sent;
+    struct progress progress;
     bool has_changed; /* The replicas have carried out a transaction. */
 };
 
@@ -46,7 +49,10 @@ static int send_batch(struct tar_job *job)
     struct result result;
     if (job->count == 0)
         return EXIT_DONE;
+    job->progress.what = "importing, operations";
+    progress_show(&job->progress, job->sent += job->count, 0);
     client_call(job->tool->client, &(struct request){.kind = OP_MULTI, .multi = {job->ops, job->count}}, &result);
+    progress_end(&job->progress);
     const size_t failed = result.failed < job->count ? result.failed : 0;
     job->count = job->bytes = 0;
     job->has_changed |= result.code == ERR_OK;
@@ -54,7 +60,8 @@ static int send_batch(struct tar_job *job)
         return EXIT_DONE;
     if (job->ops[failed].kind == OP_DELETE && (result.code == ERR_NO_NODE || result.code == ERR_NOT_EMPTY))
         return TRY_AGAIN;
-    return fail("%s: %s", job->paths_of_ops[failed], error_text(result.code));
+    return fail("%s: %s", job->paths_of_ops[failed],
+                explain_change(job->tool, where_of(job->paths_of_ops[failed]), result.code));
 }
 
 static int add_request(void *arg, const char *place, const struct request *request, size_t bytes)
@@ -89,7 +96,8 @@ static int send_all(struct tar_job *job, const struct import_copy *copy)
     int code = EXIT_DONE;
     for (size_t i = copy->count; i-- > 0 && code == EXIT_DONE;) {
         const struct where at = {copy->names[i].parent, bytes_of_text(copy->names[i].name)};
-        const struct request request = {.kind = OP_DELETE, .delete = {.at = at, .version = NO_VERSION_CHECK}};
+        const struct request request = {
+            .kind = OP_DELETE, .delete = {.at = at, .version = NO_VERSION_CHECK, .expect_id = copy->names[i].stat.id}};
         code = add_request(job, job->path, &request, at.path.len);
     }
     maker.take = add_request;

@@ -40,3 +40,18 @@ int subtree_load(struct tool *tool, struct subtree *subtree)
         return EXIT_FAILED;
     return check_whole(load.copy);
 }
+
+int subtree_as_tar(const struct subtree *subtree, struct tar *tar)
+{
+    char text[PATH_MAX];
+    struct node_stat stat;
+    if (subtree->top == NULL)
+        return EXIT_DONE;
+    node_stat(subtree->top, &stat);
+    if (stat.ephemeral_owner != 0)
+        return fail("%s was ephemeral, and cannot come back without its session", subtree->path);
+    if (!tar_of_tree(subtree->top, tar, text, sizeof text))
+        return fail("%s", text);
+    tar_place(tar, subtree->path[1] != '\0' ? subtree->path : "");
+    return EXIT_DONE;
+}

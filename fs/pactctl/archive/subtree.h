@@ -2,6 +2,7 @@
 #ifndef PACT_SUBTREE_H
 #define PACT_SUBTREE_H
 
+#include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/pactctl.h"
 
 struct subtree {
@@ -15,5 +16,7 @@ struct subtree {
 
 /* Returns EXIT_DONE, or prints a message and returns another exit code. */
 int subtree_load(struct tool *tool, struct subtree *subtree);
+/* Copies the znodes, and places them at the path, which the archive borrows. Returns an exit code. */
+int subtree_as_tar(const struct subtree *subtree, struct tar *tar);
 
 #endif

@@ -20,6 +20,7 @@ int command_txn(struct tool *tool, int count, char **words);
 int command_watch(struct tool *tool, int count, char **words);
 int command_sync(struct tool *tool, int count, char **words);
 int command_sessions(struct tool *tool, int count, char **words);
+int sessions_end(struct tool *tool, const char *id_text);
 int command_locks(struct tool *tool, int count, char **words);
 int command_lock(struct tool *tool, int count, char **words);
 int command_elect(struct tool *tool, int count, char **words);

@@ -9,6 +9,7 @@
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/explain.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
@@ -134,7 +135,7 @@ static int write_back(const struct editing *editing, const struct text *text)
     if (result.code == ERR_NO_NODE)
         return fail("%s: another has removed or replaced it meanwhile", editing->path);
     if (result.code != ERR_OK)
-        return fail("%s: %s", editing->path, error_text(result.code));
+        return fail("%s: %s", editing->path, explain_change(editing->tool, where_of(editing->path), result.code));
     print_done(editing->tool, editing->path, result.zxid);
     return EXIT_DONE;
 }

@@ -58,10 +58,10 @@ static int stand(struct election *election)
     struct request request = {.kind = OP_CREATE};
     request.create = (struct op_create){.at = {election->directory, {name, strlen(name)}},
                                         .kind = KIND_FILE,
-                                        .mode = FILE_MODE,
                                         .lifetime = {.sequential = true, .ephemeral = true},
                                         .data = {data, strlen(data)}};
     struct result result;
+    create_as_caller(election->locked.tool, &request.create);
     client_call(election->locked.tool->client, &request, &result);
     election->entry = result.id;
     memcpy(election->name, result.name, sizeof election->name);

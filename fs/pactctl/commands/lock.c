@@ -7,8 +7,10 @@
 
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/locked_run.h"
+#include "fs/pactctl/job/local_mounts.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "fs/pactctl/tool/mount_path.h"
 #include "proto/base/quantity.h"
 #include "proto/os/clock.h"
 #include "proto/os/stderr_line.h"
@@ -17,6 +19,7 @@ struct lock_call {
     struct locked_run locked;
     bool shared, at_once;
     int conflict_code; /* The exit code if the lock is not acquired in time. */
+    struct where at;   /* The file that is being locked. */
     uint64_t id, lock; /* The znode's id, and the zxid that identifies the lock. */
 };
 
@@ -74,8 +77,9 @@ static int parse_lock(struct lock_call *call, int count, char **words)
 static int make_lock_file(struct tool *tool, struct where at, uint64_t *id)
 {
     struct request ops[] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
-    ops[0].create = (struct op_create){.at = at, .kind = KIND_FILE, .mode = FILE_MODE, .open_existing = true};
+    ops[0].create = (struct op_create){.at = at, .kind = KIND_FILE, .open_existing = true};
     ops[0].create.for_lock = has_lock_reserve(tool);
+    create_as_caller(tool, &ops[0].create);
     ops[1].write = (struct op_write){.at = at, .version = NO_VERSION_CHECK};
     const struct request request = {.kind = OP_MULTI, .multi = {ops, 2}};
     struct result result;
@@ -99,7 +103,7 @@ static int find_lockable(struct tool *tool, struct where at, uint64_t *id)
 static int open_lock_file(struct lock_call *call)
 {
     struct tool *tool = call->locked.tool;
-    struct where at = where_of(call->locked.path);
+    struct where at = call->at;
     int code = find_lockable(tool, at, &call->id);
     if (code != ERR_OK || call->id != 0)
         return code;
@@ -171,7 +175,7 @@ static int ask_for_lock(struct lock_call *call)
 static bool is_current(struct lock_call *call)
 {
     uint64_t id;
-    return find_lockable(call->locked.tool, where_of(call->locked.path), &id) == ERR_OK && id == call->id;
+    return find_lockable(call->locked.tool, call->at, &id) == ERR_OK && id == call->id;
 }
 
 static void give_up_lock(struct lock_call *call)
@@ -192,6 +196,27 @@ static int take_lock(struct lock_call *call)
             return code;
         give_up_lock(call);
     }
+}
+
+/* The path of a file in a mount means that file. Release 1.2.0 locks the znode with the whole path, so that znode is
+ * locked first. Only the end of the session takes either lock away. */
+static int take_locks(struct lock_call *call)
+{
+    struct client_info info;
+    struct where meant = {0};
+    uint64_t id = 0;
+    call->at = where_of(call->locked.path);
+    client_info(call->locked.tool->client, &info);
+    char *point = mount_path_split(call->at, &meant.path);
+    meant.id = point != NULL ? local_mount_root(point, info.cluster) : 0;
+    free(point);
+    if (meant.id != 0)
+        mount_path_allow();
+    const int code = take_lock(call);
+    if (code != ERR_OK || meant.id == 0 || (find_lockable(call->locked.tool, meant, &id) == ERR_OK && id == call->id))
+        return code;
+    call->at = meant;
+    return take_lock(call);
 }
 
 static int tell_refusal(const struct lock_call *call, int code)
@@ -224,7 +249,7 @@ int command_lock(struct tool *tool, int count, char **words)
     code = locked_run_open(&call.locked, tool);
     if (code != EXIT_DONE)
         return locked_run_close(&call.locked, code);
-    int refusal = take_lock(&call);
+    int refusal = take_locks(&call);
     if (refusal != ERR_OK)
         return locked_run_close(&call.locked, tell_refusal(&call, refusal));
     export_token(&call);

@@ -1,7 +1,6 @@
 #include "fs/pactctl/commands/locked_run.h"
 
 #include <getopt.h>
-#include <semaphore.h>
 
 #include "fs/pactctl/job/local_mounts.h"
 #include "fs/pactctl/tool/connect.h"
@@ -65,33 +64,10 @@ int locked_run_open(struct locked_run *locked, struct tool *tool)
     return code != EXIT_DONE ? code : connect_without_tree(tool, FOR_WRITES, &events);
 }
 
-struct awaited {
-    sem_t here;
-    int code;
-};
-
-static void on_held(void *arg, const struct result *result)
-{
-    struct awaited *awaited = arg;
-    awaited->code = result->code;
-    sem_post(&awaited->here);
-}
-
 int locked_run_watch(struct locked_run *locked, enum subscription_kind kind, uint64_t id)
 {
-    struct client *client = locked->tool->client;
-    struct awaited awaited = {.code = ERR_OK};
     atomic_store(&locked->node, id);
-    bool is_view = state_is_view(client_lock(client)); /* A full copy of the tree needs no subscription. */
-    client_unlock(client);
-    if (!is_view)
-        return ERR_OK;
-    sem_init(&awaited.here, 0, 0);
-    client_subscribe(client, kind, id, on_held, &awaited);
-    while (sem_wait(&awaited.here) != 0)
-        continue; /* A signal has interrupted the wait. */
-    sem_destroy(&awaited.here);
-    return awaited.code;
+    return tool_subscribe(locked->tool, kind, id);
 }
 
 int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg)

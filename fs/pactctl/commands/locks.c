@@ -9,8 +9,9 @@
 /* `path`: NULL, if the file was removed. */
 static void print_text(const struct lock_info *lock, const struct lock_words *words, const char *path)
 {
-    printf("%-5s %-9s %-5s %-16s %8u %-24s %-12s 0x%-16llx %-16s ", words->kind, words->mode, words->state, words->host,
-           lock->pid, words->since, words->range, (unsigned long long)lock->granted_zxid, words->command);
+    printf("%-5s %-9s %-5s %-16s %8u %-24s %-12s 0x%-16llx 0x%-8llx %-16s ", words->kind, words->mode, words->state,
+           words->host, lock->pid, words->since, words->range, (unsigned long long)lock->granted_zxid,
+           (unsigned long long)lock->session, words->command);
     print_escaped(path != NULL ? path : "(removed)", escape_word);
     putchar('\n');
 }
@@ -35,8 +36,8 @@ int command_locks(struct tool *tool, int count, char **words)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_LOCKS, &reply);
     if (code == EXIT_DONE && !tool->json)
-        printf("%-5s %-9s %-5s %-16s %8s %-24s %-12s %-18s %-16s %s\n", "KIND", "MODE", "STATE", "HOST", "PID", "SINCE",
-               "RANGE", "ZXID", "COMMAND", "PATH");
+        printf("%-5s %-9s %-5s %-16s %8s %-24s %-12s %-18s %-10s %-16s %s\n", "KIND", "MODE", "STATE", "HOST", "PID",
+               "SINCE", "RANGE", "ZXID", "SESSION", "COMMAND", "PATH");
     for (struct query_item item; reply_next(&reply, &item);) {
         struct lock_words lock;
         if (item.kind == ITEM_LOCKED) {

@@ -10,12 +10,22 @@
 
 static const char *event_name(enum audit_event event)
 {
-    static const char *const names[AUDIT_EVENTS] = {
-        [AUDIT_CREATED] = "created",     [AUDIT_CHANGED] = "changed", [AUDIT_ATTRIBUTES] = "attributes",
-        [AUDIT_RENAMED] = "renamed",     [AUDIT_DELETED] = "deleted", [AUDIT_LINKED] = "linked",
-        [AUDIT_GRANTED] = "granted",     [AUDIT_REVOKED] = "revoked", [AUDIT_REKEYED] = "rekeyed",
-        [AUDIT_MEMBERS] = "members",     [AUDIT_LIMITS] = "limits",   [AUDIT_INVITED] = "invited",
-        [AUDIT_WITHDRAWN] = "withdrawn", [AUDIT_JOINED] = "joined",   [AUDIT_HOST_REVOKED] = "host-revoked"};
+    static const char *const names[AUDIT_EVENTS] = {[AUDIT_CREATED] = "created",
+                                                    [AUDIT_CHANGED] = "changed",
+                                                    [AUDIT_ATTRIBUTES] = "attributes",
+                                                    [AUDIT_RENAMED] = "renamed",
+                                                    [AUDIT_DELETED] = "deleted",
+                                                    [AUDIT_LINKED] = "linked",
+                                                    [AUDIT_GRANTED] = "granted",
+                                                    [AUDIT_REVOKED] = "revoked",
+                                                    [AUDIT_REKEYED] = "rekeyed",
+                                                    [AUDIT_MEMBERS] = "members",
+                                                    [AUDIT_LIMITS] = "limits",
+                                                    [AUDIT_INVITED] = "invited",
+                                                    [AUDIT_WITHDRAWN] = "withdrawn",
+                                                    [AUDIT_JOINED] = "joined",
+                                                    [AUDIT_HOST_REVOKED] = "host-revoked",
+                                                    [AUDIT_SESSION_ENDED] = "session-ended"};
     return event >= AUDIT_CREATED && event < AUDIT_EVENTS ? names[event] : "unknown";
 }
 

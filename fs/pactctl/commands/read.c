@@ -176,8 +176,10 @@ static bool has_verified_session(struct reply reply)
 int command_sessions(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
+    if (count == 3 && strcmp(words[1], "end") == 0)
+        return sessions_end(tool, words[2]);
     if (count != 1)
-        return usage("%s takes nothing", words[0]);
+        return usage("sessions takes nothing, or end and the ID of a session");
     int code = ask_all(tool, QUERY_SESSIONS, &reply);
     const bool tells_verified = has_verified_session(reply);
     if (code == EXIT_DONE && !tool->json)

@@ -7,14 +7,14 @@
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/explain.h"
 #include "proto/base/memory.h"
 
 struct deletion {
     size_t at; /* Its index in the answer, which is greater than its directory's. */
     uint64_t id, parent;
-    /* A file with several hard links is deleted by this name, which points into the answer. For any other znode the
-     * name is empty, and the id is used. */
-    struct bytes name;
+    struct bytes name; /* It points into the answer. */
+    bool has_links;
 };
 
 struct deletions {
@@ -26,8 +26,8 @@ static void add_deletion(struct deletions *deletions, const struct query_item *i
 {
     const struct node_stat *stat = &item->node.stat;
     deletions->list = mem_reserve(deletions->list, &deletions->capacity, deletions->count + 1, sizeof *deletions->list);
-    struct bytes name = stat->names > 1 ? item->node.name : (struct bytes){"", 0};
-    deletions->list[deletions->count] = (struct deletion){deletions->count, stat->id, stat->parent, name};
+    deletions->list[deletions->count] =
+        (struct deletion){deletions->count, stat->id, stat->parent, item->node.name, stat->names > 1};
     deletions->count++;
 }
 
@@ -52,13 +52,14 @@ static void forget_doubles(struct deletions *deletions)
     qsort(deletions->list, deletions->count, sizeof *deletions->list, by_id);
     for (size_t i = 0; i < deletions->count; i++) {
         const struct deletion *node = &deletions->list[i];
-        if (i + 1 == deletions->count || node[1].id != node->id || node->name.len > 0)
+        if (i + 1 == deletions->count || node[1].id != node->id || node->has_links)
             deletions->list[count++] = *node;
     }
     deletions->count = count;
     qsort(deletions->list, count, sizeof *deletions->list, by_place);
 }
 
+/* Each deletion names both the place and the znode, so it spares a znode that was moved away or replaced. */
 static int delete_all(struct tool *tool, const struct deletions *deletions, size_t keep, const char *path,
                       uint64_t *zxid)
 {
@@ -71,8 +72,9 @@ static int delete_all(struct tool *tool, const struct deletions *deletions, size
         size_t count = 0;
         for (; count < LIMIT_MULTI_OPS && left > keep; count++) {
             const struct deletion *node = &deletions->list[--left];
-            ops[count] = (struct request){.kind = OP_DELETE, .delete = {.version = NO_VERSION_CHECK}};
-            ops[count].delete.at = (struct where){node->name.len > 0 ? node->parent : node->id, node->name};
+            ops[count] =
+                (struct request){.kind = OP_DELETE, .delete = {.version = NO_VERSION_CHECK, .expect_id = node->id}};
+            ops[count].delete.at = node->at == 0 ? where_of(path) : (struct where){node->parent, node->name};
         }
         struct request multi = {.kind = OP_MULTI, .multi = {ops, count}};
         code = tool_call(tool, &multi, path, &result);

@@ -7,6 +7,7 @@
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/explain.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
@@ -82,6 +83,32 @@ static void print_committed(struct tool *tool, struct txn *txn, uint64_t zxid)
 
 /* --- the transaction --- */
 
+/* Neighbours share one question about their directory. */
+static void own_creates(struct tool *tool, struct txn *txn)
+{
+    const struct op_create *last = NULL;
+    for (struct request *op = txn->ops; op < txn->ops + txn->count; op++) {
+        if (op->kind != OP_CREATE)
+            continue;
+        if (last != NULL && last->kind == op->create.kind &&
+            bytes_equal(parent_of(last->at).path, parent_of(op->create.at).path)) {
+            op->create.uid = last->uid;
+            op->create.gid = last->gid;
+            op->create.mode = last->mode;
+        } else {
+            create_as_caller(tool, &op->create);
+        }
+        last = &op->create;
+    }
+}
+
+static int fail_at_line(struct tool *tool, const struct txn *txn, const struct result *result)
+{
+    const struct request *op = &txn->ops[result->failed];
+    return fail("line %zu: %s; nothing was done", txn->lines[result->failed].number,
+                explain_change(tool, op->kind == OP_CREATE ? op->create.at : op->write.at, result->code));
+}
+
 static int commit(struct tool *tool, struct txn *txn)
 {
     struct result result;
@@ -89,9 +116,10 @@ static int commit(struct tool *tool, struct txn *txn)
     int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
+    own_creates(tool, txn);
     tool_submit(tool, &multi, &result);
-    if (result.code != ERR_OK && result.failed < txn->count)
-        return fail("line %zu: %s; nothing was done", txn->lines[result.failed].number, error_text(result.code));
+    if (result.code != ERR_OK && result.code != ERR_OUTCOME_UNKNOWN && result.failed < txn->count)
+        return fail_at_line(tool, txn, &result);
     if (result.code != ERR_OK)
         return fail("%s", error_text(result.code));
     print_committed(tool, txn, result.zxid);

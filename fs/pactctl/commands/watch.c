@@ -9,15 +9,22 @@
 #include <unistd.h>
 
 #define uthash_fatal(message) abort() /* no memory */
+#include <getopt.h>
 #include <uthash.h>
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/watch_gap.h"
+#include "fs/pactctl/commands/watch_route.h"
 #include "fs/pactctl/commands/watch_run.h"
+#include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "fs/pactctl/tool/mount_path.h"
+#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
+#include "proto/base/quantity.h"
+#include "proto/os/clock.h"
 #include "replica/state/apply/changes.h"
 #include "replica/state/apply/long_name.h"
 #include "replica/view/view_read.h"
@@ -198,15 +205,15 @@ static void tell_other(struct watch *watch, uint64_t zxid, const struct change *
     bool watched = is_watched(watch, change->id, change->parent);
     if (change->kind == CHANGE_CREATE)
         entry_put(watch, change->id, change->parent, change->name);
+    if (change->kind == CHANGE_DELETE && change->id == watch->top && watch->run != NULL)
+        watch_run_interrupt(watch->run); /* A replacement should cause only one run. */
     if (watched)
         print_event(watch, zxid, event_of(change->kind), path, NULL);
     if (change->kind == CHANGE_DELETE)
         forget_node(watch, change->id);
     if (change->kind == CHANGE_DELETE && change->id == watch->top && !change->linked) {
         watch->top = 0;
-        if (watch->run != NULL)
-            watch_run_finish(watch->run);
-        else
+        if (watch->run == NULL)
             kill(getpid(), SIGTERM); /* what the main thread waits for */
     }
 }
@@ -379,25 +386,84 @@ static int begin_watch(struct watch *watch)
     return top == NULL ? fail("%s is gone", watch->path) : EXIT_DONE;
 }
 
-static void say_watching(const char *path)
+static void say_watching(const struct watch *watch)
 {
     char escaped[ESCAPED * LIMIT_PATH_BYTES + 1];
-    escape_line(path, escaped, sizeof escaped);
-    fprintf(stderr, "watching %s\n", escaped);
+    escape_line(watch->path, escaped, sizeof escaped);
+    if (!watch->tool->json)
+        fprintf(stderr, "watching %s\n", escaped);
 }
 
-/* Tells changes until a signal comes or the watched znode is gone. */
-static int keep_watch(struct watch *watch)
+static void detach_watch(struct watch *watch)
 {
-    int code = begin_watch(watch);
+    tool_close(watch->tool);
+    watch->begun = false;
+}
+
+static int attach_watch(struct watch *watch, const char *path)
+{
+    const struct client_events events = {.arg = watch,
+                                         .changes = on_changes,
+                                         .resync = on_resync,
+                                         .refused = tell_refusal,
+                                         .changing = before_step,
+                                         .changed = after_step,
+                                         .idle = sweep_view};
+    detach_watch(watch);
+    const int code = connect_and_load_tree(
+        watch->tool,
+        &(struct tree_load){.path = path, .follow = &events, .is_shallow = !watch->deep, .id = &watch->top});
+    return code == EXIT_DONE ? begin_watch(watch) : code;
+}
+
+/* Prints changes until a signal comes or the watched znode is gone. */
+static int print_changes(struct watch *watch)
+{
+    block_signals();
+    const int code = attach_watch(watch, watch->path);
     if (code != EXIT_DONE)
         return code;
-    if (!watch->tool->json)
-        say_watching(watch->path);
-    if (watch->run != NULL)
-        return watch_run_loop(watch->run);
+    say_watching(watch);
     wait_for_signal();
-    return EXIT_DONE;
+    return watched_top(watch) == 0 ? fail("%s is gone", watch->path) : EXIT_DONE;
+}
+
+/* Turns to the znode that the path means now. Returns false if that must be tried again. The change is noted last, so
+ * that the command also covers the time between the two watches. */
+static bool follow_path(struct watch *watch, struct watch_route *route)
+{
+    const uint64_t before = route->id;
+    if (watch_route_find(route) != ERR_OK)
+        return false;
+    const bool is_other = route->id != 0 && route->id != watched_top(watch);
+    if (is_other && attach_watch(watch, route->target) != EXIT_DONE)
+        return false;
+    if (is_other || (route->id != before && watched_top(watch) != 0))
+        watch_run_note(watch->run, route->zxid, route->id != 0 ? "changed" : "deleted", watch->path, NULL);
+    return true;
+}
+
+static int run_for_changes(struct watch *watch, struct watch_route *route, bool awaits_return)
+{
+    enum { AGAIN_MS = 1000 };
+    struct client_info info;
+    const int error = watch_route_find(route);
+    int code = error != ERR_OK ? fail_to_ask(&route->tool, NULL, error)
+                               : attach_watch(watch, route->id != 0 ? route->target : watch->path);
+    if (code != EXIT_DONE)
+        return code;
+    say_watching(watch);
+    client_info(route->tool.client, &info);
+    for (uint64_t until_ms = NO_LIMIT_MS;
+         (code = watch_run_loop(watch->run, info.cluster, until_ms)) == WATCH_INTERRUPTED;) {
+        const bool is_known = follow_path(watch, route);
+        until_ms = is_known ? NO_LIMIT_MS : clock_boot_ms() + AGAIN_MS;
+        if (is_known && route->id == 0 && watched_top(watch) == 0 && !awaits_return) {
+            code = watch_run_loop(watch->run, info.cluster, 0);
+            return code == WATCH_INTERRUPTED ? fail("%s is gone", watch->path) : code;
+        }
+    }
+    return code;
 }
 
 static void free_watch(struct watch *watch)
@@ -418,33 +484,48 @@ static char **cut_command(int *count, char **words)
     return NULL;
 }
 
+/* Reads MIN[:MAX]. */
+static bool parse_settling(const char *text, struct settling *settling)
+{
+    enum { USUAL_FACTOR = 4, DAY_MS = 86400000 };
+    const size_t len = strcspn(text, ":");
+    if (duration_parse(text, len, &settling->quiet_ms) != ERR_OK || settling->quiet_ms > DAY_MS)
+        return false;
+    settling->most_ms = USUAL_FACTOR * settling->quiet_ms;
+    return text[len] == '\0' || (duration_parse(text + len + 1, strlen(text + len + 1), &settling->most_ms) == ERR_OK &&
+                                 settling->most_ms >= settling->quiet_ms && settling->most_ms <= DAY_MS);
+}
+
+static int watch_with_command(struct watch *watch, char *const *command, struct settling settling)
+{
+    watch->run = watch_run_new(watch->tool, command, settling);
+    struct watch_route route = {
+        .tool = *watch->tool, .path = watch->path, .changed = watch_run_interrupt, .arg = watch->run};
+    int code = watch_route_open(&route);
+    if (code == EXIT_DONE)
+        code = run_for_changes(watch, &route, settling.quiet_ms != 0);
+    watch_route_close(&route);
+    return code;
+}
+
 int command_watch(struct tool *tool, int count, char **words)
 {
+    static const struct option options[] = {{"settle", required_argument, NULL, 's'}, {0}};
     char **command = cut_command(&count, words);
-    bool deep = count > 1 && strcmp(words[1], "-r") == 0;
-    int arguments = count - (deep ? 2 : 1);
-    if (arguments > 1 || (arguments == 1 && words[count - 1][0] == '-') || (command != NULL && *command == NULL))
-        return usage("watch takes -r, a path, and a command behind --");
-    struct watch watch = {.tool = tool, .path = arguments == 1 ? words[count - 1] : "/", .deep = deep};
+    struct watch watch = {.tool = tool};
+    struct settling settling = {0};
+    for (int c; (c = option_next(count, words, "+r", options)) != -1; watch.deep |= c == 'r')
+        if (c != 'r' && (c != 's' || !parse_settling(optarg, &settling)))
+            return usage_if(option_refusal(words[0]));
+    if (count - optind > 1 || (command != NULL ? *command == NULL : settling.quiet_ms != 0))
+        return usage("watch takes -r, a path, and a command behind --; --settle needs the command");
+    watch.path = optind < count ? words[optind] : "/";
+    if (check_path(watch.path) != EXIT_DONE)
+        return EXIT_USAGE;
+    mount_path_warn(where_of(watch.path));
     pthread_mutex_init(&watch.mutex, NULL);
-    const struct client_events events = {.arg = &watch,
-                                         .changes = on_changes,
-                                         .resync = on_resync,
-                                         .refused = tell_refusal,
-                                         .changing = before_step,
-                                         .changed = after_step,
-                                         .idle = sweep_view};
-    if (command != NULL)
-        watch.run = watch_run_new(tool, command);
-    else
-        block_signals();
-    int code = connect_and_load_tree(
-        tool, &(struct tree_load){.path = watch.path, .follow = &events, .is_shallow = !deep, .id = &watch.top});
-    if (code == EXIT_DONE)
-        code = keep_watch(&watch);
-    tool_close(tool); /* ends the callbacks before what they use goes */
-    if (code == EXIT_DONE && watch.begun && watch.top == 0)
-        code = fail("%s is gone", watch.path);
+    const int code = command != NULL ? watch_with_command(&watch, command, settling) : print_changes(&watch);
+    detach_watch(&watch); /* ends the callbacks before what they use goes */
     free_watch(&watch);
     return watch.run != NULL ? watch_run_free(watch.run, code) : code;
 }

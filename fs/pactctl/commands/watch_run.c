@@ -1,29 +1,39 @@
 /* watch PATH -- COMMAND: runs a command after changes. Runs never overlap, and all changes during a run cause one more
  * run. */
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "fs/pactctl/commands/watch_run.h"
+#include "fs/pactctl/job/local_mounts.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "proto/os/clock.h"
 #include "proto/os/stderr_line.h"
+
+enum { FIRST_RETRY_MS = 1000, LAST_RETRY_MS = 60000 };
 
 struct watch_run {
     struct runner runner;
     char *const *command;
+    struct settling settling;
+    uint64_t retry_ms, pause_ms; /* When a failed run is repeated, and after which pause. Both are 0 after a success. */
+    _Atomic bool is_interrupted;
     pthread_mutex_t mutex; /* Protects the fields below, which the client thread writes and the main thread reads. */
     uint64_t changes;      /* The number of changes since the last run began. */
     uint64_t zxid;         /* This field, `event`, `path` and `to` describe the last change. */
     const char *event;
-    char *path, *to; /* `to` is NULL unless the change is a rename. */
-    bool gone;       /* The watched znode is gone, so no more changes will come. */
+    char *path, *to;            /* `to` is NULL unless the change is a rename. */
+    uint64_t first_ms, last_ms; /* When the first and the last of those changes came. */
 };
 
-struct watch_run *watch_run_new(struct tool *tool, char *const *command)
+struct watch_run *watch_run_new(struct tool *tool, char *const *command, struct settling settling)
 {
     struct watch_run *run = mem_new(sizeof *run);
     run->command = command;
+    run->settling = settling;
     pthread_mutex_init(&run->mutex, NULL);
     runner_begin(&run->runner);
     tool->mask = &run->runner.mask;
@@ -40,7 +50,9 @@ void watch_run_note(struct watch_run *run, uint64_t zxid, const char *event, con
     pthread_mutex_lock(&run->mutex);
     free(run->path);
     free(run->to);
-    run->changes++;
+    run->last_ms = clock_boot_ms();
+    if (run->changes++ == 0)
+        run->first_ms = run->last_ms;
     run->zxid = zxid;
     run->event = event;
     run->path = copy_text(path);
@@ -49,12 +61,11 @@ void watch_run_note(struct watch_run *run, uint64_t zxid, const char *event, con
     runner_wake(&run->runner);
 }
 
-void watch_run_finish(struct watch_run *run)
+void watch_run_interrupt(void *run)
 {
-    pthread_mutex_lock(&run->mutex);
-    run->gone = true;
-    pthread_mutex_unlock(&run->mutex);
-    runner_wake(&run->runner);
+    struct watch_run *interrupted = run;
+    interrupted->is_interrupted = true;
+    runner_wake(&interrupted->runner);
 }
 
 /* A path can exceed the kernel's limit for a variable. The variable is then unset, so that the command can still
@@ -75,12 +86,11 @@ static void export_number(const char *name, uint64_t number)
     setenv(name, text, 1);
 }
 
-/* Describes the pending changes in the environment. Returns false if there are none. */
-static bool take_changes(struct watch_run *run, bool *gone)
+/* Describes the pending changes in the environment. A repeated run keeps the last description. */
+static void take_changes(struct watch_run *run)
 {
     pthread_mutex_lock(&run->mutex);
-    bool any = run->changes > 0;
-    if (any) {
+    if (run->changes > 0) {
         export_text("PACTFS_EVENT", run->event);
         export_text("PACTFS_PATH", run->path);
         export_text("PACTFS_TO", run->to);
@@ -88,29 +98,55 @@ static bool take_changes(struct watch_run *run, bool *gone)
         export_number("PACTFS_CHANGES", run->changes);
     }
     run->changes = 0;
-    *gone = run->gone;
     pthread_mutex_unlock(&run->mutex);
-    return any;
 }
 
-int watch_run_loop(struct watch_run *run)
+static uint64_t next_run_ms(struct watch_run *run)
 {
-    bool gone = false;
-    while (!run->runner.told_to_end) {
-        if (!take_changes(run, &gone)) {
-            if (gone)
-                return EXIT_DONE;
-            runner_wait(&run->runner, NO_LIMIT_MS);
-            continue;
-        }
-        int code = runner_start(&run->runner, run->command);
-        if (code != EXIT_DONE)
-            return code;
-        code = runner_finish(&run->runner);
-        if (code != EXIT_DONE && !run->runner.told_to_end)
-            stderr_line("pactctl", "%s ended with status %d", run->command[0], code);
-    }
+    uint64_t due_ms = run->retry_ms != 0 ? run->retry_ms : NO_LIMIT_MS;
+    pthread_mutex_lock(&run->mutex);
+    if (run->changes > 0)
+        due_ms = number_min(run->last_ms + run->settling.quiet_ms, run->first_ms + run->settling.most_ms);
+    pthread_mutex_unlock(&run->mutex);
+    return due_ms;
+}
+
+/* The command usually reads a mount, which has a connection of its own and may lag. */
+static int run_once(struct watch_run *run, const uint8_t *cluster)
+{
+    take_changes(run);
+    const bool is_fresh = local_mounts_sync(&run->runner, cluster, false) == ERR_OK;
+    if (run->runner.told_to_end)
+        return EXIT_DONE;
+    if (!is_fresh)
+        fail("warning: a mount of this host has not caught up, so %s may read old data", run->command[0]);
+    int code = runner_start(&run->runner, run->command);
+    if (code != EXIT_DONE)
+        return code;
+    code = runner_finish(&run->runner);
+    if (code != EXIT_DONE && !run->runner.told_to_end)
+        stderr_line("pactctl", "%s ended with status %d", run->command[0], code);
+    const bool repeats = run->settling.quiet_ms != 0 && (code != EXIT_DONE || !is_fresh);
+    run->pause_ms = repeats ? number_min(number_max(2 * run->pause_ms, FIRST_RETRY_MS), LAST_RETRY_MS) : 0;
+    run->retry_ms = repeats ? clock_boot_ms() + run->pause_ms : 0;
     return EXIT_DONE;
+}
+
+int watch_run_loop(struct watch_run *run, const uint8_t cluster[CLUSTER_ID_BYTES], uint64_t until_ms)
+{
+    int code = EXIT_DONE;
+    while (code == EXIT_DONE && !run->runner.told_to_end) {
+        const uint64_t due_ms = next_run_ms(run), now_ms = clock_boot_ms();
+        if (due_ms <= now_ms)
+            code = run_once(run, cluster);
+        else if (until_ms <= now_ms)
+            code = WATCH_INTERRUPTED;
+        else if (!run->is_interrupted)
+            runner_wait(&run->runner, number_min(due_ms, until_ms));
+        if (code == EXIT_DONE && !run->runner.told_to_end && atomic_exchange(&run->is_interrupted, false))
+            code = WATCH_INTERRUPTED;
+    }
+    return code;
 }
 
 int watch_run_free(struct watch_run *run, int code)

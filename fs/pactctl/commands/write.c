@@ -8,7 +8,9 @@
 
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/explain.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "fs/pactctl/tool/mount_path.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/text.h"
 #include "proto/os/stderr_line.h"
@@ -96,20 +98,23 @@ static int hold(struct tool *tool, const char *path, const _Atomic bool *lost)
     return gone ? fail("%s: the session was lost, so the znode is deleted", path) : EXIT_DONE;
 }
 
-static int create(struct tool *tool, const struct request *request, const char *path, bool parents)
+static int create(struct tool *tool, struct request *request, const char *path, bool parents)
 {
     struct result result;
     _Atomic bool lost = false;
     const struct client_events events = {.arg = &lost, .state = on_state};
     bool stays = request->create.lifetime.ephemeral;
+    mount_path_warn(request->create.at);
     if (stays)
         block_signals();
     int code = connect_without_tree(tool, FOR_WRITES, stays ? &events : NULL);
     int refusal = code == EXIT_DONE && parents ? make_directories(tool, parent_of(request->create.at)) : ERR_OK;
     if (refusal != ERR_OK)
-        code = fail("%s: %s", path, error_text(refusal));
-    if (code == EXIT_DONE)
+        code = fail("%s: %s", path, explain_change(tool, request->create.at, refusal));
+    if (code == EXIT_DONE) {
+        create_as_caller(tool, &request->create);
         code = tool_call(tool, request, path, &result);
+    }
     if (code == EXIT_DONE)
         print_created(tool, request->create.at, &result);
     if (code == EXIT_DONE && stays && !ferror(stdout)) /* else nobody has learnt its name */
@@ -141,15 +146,17 @@ int command_create(struct tool *tool, int count, char **words)
 static int make_one(struct tool *tool, const char *path, bool parents)
 {
     struct where at = where_of(path);
-    struct request request = {.kind = OP_CREATE, .create = {.at = at, .kind = KIND_DIRECTORY, .mode = DIRECTORY_MODE}};
+    struct request request = {.kind = OP_CREATE, .create = {.at = at, .kind = KIND_DIRECTORY}};
     struct result result = {0};
     struct client_info info;
-    if (parents)
+    if (parents) {
         result.code = make_directories(tool, at);
-    else
+    } else {
+        create_as_caller(tool, &request.create);
         tool_submit(tool, &request, &result);
+    }
     if (result.code != ERR_OK)
-        return fail("%s: %s", path, error_text(result.code));
+        return fail("%s: %s", path, explain_change(tool, at, result.code));
     client_info(tool->client, &info);
     print_done(tool, path, parents ? info.applied : result.zxid);
     return EXIT_DONE;

@@ -43,6 +43,24 @@ static void await_start(const struct guard_orders *orders, pid_t wrapper)
         _exit(EXIT_FAILED);
 }
 
+/* Keeps the place while the job's last output drains. A reader may not have its pipe yet, so
+ * any orphan gets a moment. */
+static void let_drain(struct guard *guard, pid_t wrapper)
+{
+    struct runner *runner = &guard->runner;
+    const uint64_t last_ms = clock_boot_ms() + JOB_DRAIN_MS;
+    uint64_t until_ms = clock_boot_ms() + RENEW_MS;
+    while (runner_has_orphans(runner) && !runner->told_to_end && getppid() == wrapper) {
+        if (runner_is_draining(runner))
+            until_ms = last_ms;
+        if (clock_boot_ms() >= number_min(until_ms, guard->orders->until_ms)) {
+            fail("warning: ending the processes that have outlived %s; -o leaves them running", guard->command[0]);
+            return;
+        }
+        runner_wait(runner, number_min(until_ms, guard->orders->until_ms));
+    }
+}
+
 _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
 {
     struct guard_orders *orders = guard->orders;
@@ -57,9 +75,12 @@ _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
         putenv(orders->variable);
     runner->status = runner_start(runner, guard->command);
     setsid();
+    signal(SIGPIPE, SIG_IGN); /* A message that nobody reads must not end the guard. */
     while (runner->child != 0 && getppid() == wrapper && clock_boot_ms() < orders->until_ms)
         runner_wait(runner, orders->until_ms);
     const enum job_state state = runner->child != 0 ? JOB_LAPSED : JOB_ENDED;
+    if (state == JOB_ENDED && !guard->leaves_orphans && runner->fatal_signal == 0)
+        let_drain(guard, wrapper);
     if (state == JOB_LAPSED || runner->told_to_end || !guard->leaves_orphans)
         runner_stop(runner);
     orders->state = state;

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +48,7 @@ static void list_mounts(struct local_mounts *mounts)
     struct mountinfo table;
     mountinfo_open(&table, 0);
     while (mountinfo_next(&table)) {
-        bool is_needless = strcmp(table.type, "fuse.pactfs") != 0;
+        bool is_needless = strcmp(table.type, MOUNT_TYPE) != 0;
         for (size_t i = 0; i < mounts->count && !is_needless; i++)
             is_needless = mounts->list[i].device == table.device;
         if (is_needless)
@@ -58,13 +59,24 @@ static void list_mounts(struct local_mounts *mounts)
     mountinfo_close(&table);
 }
 
+/* A user who may search the root but not list it still reads files there. */
+static int open_mount(const char *point)
+{
+    char control[PATH_MAX];
+    const int fd = open(point, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd >= 0 || errno != EACCES)
+        return fd;
+    snprintf(control, sizeof control, "%s/.pact", point);
+    return open(control, O_RDONLY | O_CLOEXEC);
+}
+
 /* Returns false if another attempt is needed. A mount that is dead or closed to this user shows the job nothing. */
 static bool try_sync(const char *point, const uint8_t *cluster, _Atomic enum sync_state *state)
 {
     struct lease lease = {0};
-    const int fd = open(point, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    const int fd = open_mount(point);
     if (fd < 0)
-        return errno != ETIMEDOUT;
+        return errno != ETIMEDOUT && access(point, X_OK) != 0;
     const bool names_cluster = local_mount_lease(fd, &lease) == 0;
     const bool is_other = names_cluster && memcmp(lease.cluster, cluster, sizeof lease.cluster) != 0;
     if (names_cluster && !is_other)
@@ -117,7 +129,7 @@ static int await_askers(struct runner *runner, const struct local_mounts *mounts
              behind);
     else if (must && silent)
         fail("warning: the mount at %s does not answer, so the command may read old data there", silent);
-    return behind ? ERR_NO_QUORUM : ERR_OK;
+    return behind || (silent && !must) ? ERR_NO_QUORUM : ERR_OK;
 }
 
 int local_mounts_sync(struct runner *runner, const uint8_t cluster[CLUSTER_ID_BYTES], bool must)
@@ -139,4 +151,36 @@ int local_mounts_sync(struct runner *runner, const uint8_t cluster[CLUSTER_ID_BY
     free(mounts.list);
     munmap(shared, bytes);
     return code;
+}
+
+static uint64_t ask_root(const char *point, const uint8_t *cluster)
+{
+    struct lease lease = {0};
+    char id[32] = "";
+    const int fd = open_mount(point);
+    const bool is_ours =
+        fd >= 0 && local_mount_lease(fd, &lease) == 0 && memcmp(lease.cluster, cluster, sizeof lease.cluster) == 0;
+    return is_ours && fgetxattr(fd, "user.pact.id", id, sizeof id - 1) > 0 ? strtoull(id, NULL, 10) : 0;
+}
+
+uint64_t local_mount_root(const char *point, const uint8_t cluster[CLUSTER_ID_BYTES])
+{
+    uint64_t id = 0;
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return 0;
+    const pid_t asker = fork();
+    if (asker == 0) {
+        dup2(ends[1], STDIN_FILENO);
+        close_range(1, ~0U, 0);
+        id = ask_root(point, cluster);
+        _exit(write(STDIN_FILENO, &id, sizeof id) < 0);
+    }
+    close(ends[1]);
+    if (poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, MOUNT_ANSWER_WAIT_MS) == 1)
+        (void)!read(ends[0], &id, sizeof id);
+    else if (asker > 0)
+        kill(asker, SIGKILL);
+    close(ends[0]);
+    return id;
 }

@@ -1,9 +1,10 @@
 #include "fs/pactctl/setup/host.h"
 
-#include <mntent.h>
+#include <sys/mount.h>
 
 #include "fs/client/server_file.h"
 #include "proto/base/memory.h"
+#include "proto/os/mountinfo.h"
 #include "proto/os/signals.h"
 
 #define REPLICA_UNIT "pactd.service"
@@ -49,16 +50,10 @@ int host_use_key(struct host *host, const char *path)
 }
 
 /* Reads the table of mounts, because a stat of the directory could wait for a mount that does not answer. */
-static bool is_mounted(const char *path)
+void host_uncover_mount_point(void)
 {
-    bool found = false;
-    FILE *table = setmntent("/proc/self/mounts", "re");
-    if (table == NULL)
-        return false;
-    for (const struct mntent *entry; !found && (entry = getmntent(table)) != NULL;)
-        found = strcmp(entry->mnt_dir, path) == 0;
-    endmntent(table);
-    return found;
+    if (mountinfo_top(MOUNT_POINT) == MOUNTED_PLACEHOLDER)
+        umount2(MOUNT_POINT, MNT_DETACH);
 }
 
 int host_check_units(const struct host *host, bool with_new_replica)
@@ -67,7 +62,8 @@ int host_check_units(const struct host *host, bool with_new_replica)
         return EXIT_DONE;
     if (with_new_replica && unit_is_active(REPLICA_UNIT))
         return fail(REPLICA_UNIT " is already running with another configuration; stop it first");
-    if (is_mounted(MOUNT_POINT) && !(host_has(host, FILE_MOUNT_KEY) && unit_is_active(host->mount_unit.name)))
+    if (mountinfo_top(MOUNT_POINT) > MOUNTED_PLACEHOLDER &&
+        !(host_has(host, FILE_MOUNT_KEY) && unit_is_active(host->mount_unit.name)))
         return fail(MOUNT_POINT " is already mounted; unmount it first, or use --no-start");
     return EXIT_DONE;
 }
@@ -138,7 +134,9 @@ void host_report(const struct host *host, const char *summary, bool with_replica
 void host_undo(struct host *host)
 {
     const bool has_started_replica = host->replica_unit.is_started_by_us;
-    const bool is_mount_stopped = unit_undo(&host->mount_unit);
+    const bool was_enabled = host->mount_unit.is_enabled_by_us, is_mount_stopped = unit_undo(&host->mount_unit);
+    if (was_enabled)
+        host_uncover_mount_point();
     if (!unit_undo(&host->replica_unit) || !is_mount_stopped) {
         fail("a unit could not be stopped, so %s is kept; run the command again to finish", host->dir.path);
         return;

@@ -45,5 +45,7 @@ void host_print(const char *summary, const json_t *commands);
 void host_undo(struct host *host);
 /* Releases the directory and returns `code`. If a signal is pending after a failure, the process ends with it. */
 int host_close(struct host *host, int code);
+/* Removes the placeholder that a stopped unit has left. */
+void host_uncover_mount_point(void);
 
 #endif

@@ -60,6 +60,7 @@ static int end_units(const struct host *host)
     int code = unit_stop(REMOUNT_UNIT);
     for (size_t i = 0; i < units.count && code == EXIT_DONE; i++)
         code = unit_end(units.list[i]);
+    host_uncover_mount_point();
     free_paths(&units);
     return code;
 }

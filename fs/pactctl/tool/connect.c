@@ -1,4 +1,5 @@
 #include <getopt.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 #include "proto/base/text.h"
 #include "proto/net/embedded_files.h"
 #include "proto/os/descriptors.h"
+#include "replica/view/view_read.h"
 
 int tool_find(struct tool *tool)
 {
@@ -113,7 +115,9 @@ static int attach(struct tool *tool, const struct client_options *wanted)
 
 static struct client_options options_for(enum purpose purpose)
 {
-    return (struct client_options){.asks_only = purpose == FOR_QUERIES, .view = purpose == FOR_WRITES ? "" : NULL};
+    return (struct client_options){.asks_only = purpose == FOR_QUERIES,
+                                   .observer = purpose == FOR_CHANGES,
+                                   .view = purpose != FOR_QUERIES ? "" : NULL};
 }
 
 int connect_quietly(struct tool *tool, enum purpose purpose)
@@ -133,7 +137,7 @@ int connect_without_tree(struct tool *tool, enum purpose purpose, const struct c
     int code = tool_find(tool);
     if (code == EXIT_DONE)
         code = attach(tool, &options);
-    if (code != EXIT_DONE || purpose == FOR_WRITES)
+    if (code != EXIT_DONE || purpose != FOR_QUERIES)
         return code;
     client_info(tool->client, &info);
     if (info.answers)
@@ -363,10 +367,30 @@ void tool_close(struct tool *tool)
     tool->client = NULL;
 }
 
-int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result)
+struct awaited {
+    sem_t here;
+    int code;
+};
+
+static void on_subscribed(void *arg, const struct result *result)
 {
-    tool_submit(tool, request, result);
-    if (result->code == ERR_OK)
-        return EXIT_DONE;
-    return fail("%s: %s", what, error_text(result->code));
+    struct awaited *awaited = arg;
+    awaited->code = result->code;
+    sem_post(&awaited->here);
+}
+
+int tool_subscribe(struct tool *tool, enum subscription_kind kind, uint64_t id)
+{
+    struct client *client = tool->client;
+    struct awaited awaited = {.code = ERR_OK};
+    bool is_view = state_is_view(client_lock(client)); /* A full copy of the tree needs no subscription. */
+    client_unlock(client);
+    if (!is_view)
+        return ERR_OK;
+    sem_init(&awaited.here, 0, 0);
+    client_subscribe(client, kind, id, on_subscribed, &awaited);
+    while (sem_wait(&awaited.here) != 0)
+        continue; /* A signal has interrupted the wait. */
+    sem_destroy(&awaited.here);
+    return awaited.code;
 }

@@ -10,6 +10,7 @@
 enum purpose {
     FOR_QUERIES, /* No session is opened. */
     FOR_WRITES,  /* A session is opened. The client knows the names in the root, and what it subscribes to. */
+    FOR_CHANGES, /* The same without a session. */
 };
 
 /* Sets tool->client. `events` may be NULL. A replica that is too old for queries or views sends the whole tree. */

@@ -6,6 +6,7 @@
 
 #include "fs/client/server_file.h"
 #include "fs/pactctl/tool/pactctl.h"
+#include "fs/pactctl/tool/unreachable.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "proto/net/port.h"
@@ -139,6 +140,11 @@ int find_key(struct tool *tool)
     snprintf(tool->default_key_refusal, sizeof tool->default_key_refusal,
              "the key does not match: %s (or it was revoked)", tool->default_key);
     tool->key_is_default = path == NULL && access(tool->default_key, R_OK) == 0;
+    tool->key_is_unreadable = path == NULL && !tool->key_is_default && errno == EACCES;
+    if (tool->key_is_unreadable)
+        snprintf(tool->default_key_refusal, sizeof tool->default_key_refusal,
+                 "a key is needed, and this user may not read %s: use sudo, or give another key with --key",
+                 tool->default_key);
     if (tool->key_is_default)
         path = tool->default_key;
     if (path == NULL || (*path == '\0' && tool->key_path == NULL))
@@ -150,6 +156,7 @@ int find_key(struct tool *tool)
         return EXIT_DONE;
     }
     tool->keys = (struct link_keys){0};
+    snprintf(tool->default_key_refusal, sizeof tool->default_key_refusal, "a key is needed: %s", text);
     if (tool->key_is_default) /* The replicas may not need a key, so an unusable default key is not an error. */
         return EXIT_DONE;
     fail("%s", text);
@@ -176,7 +183,9 @@ bool drop_default_key(struct tool *tool)
 
 const char *refusal_text(const struct tool *tool, int code)
 {
-    if (code == ERR_BAD_KEY && tool->key_is_default)
+    if (code == ERR_UNREACHABLE)
+        return explain_unreachable(tool->address);
+    if (code == ERR_BAD_KEY && (tool->key_is_default || tool->key_is_unreadable))
         return tool->default_key_refusal;
     return client_ready_text(&tool->keys, code);
 }

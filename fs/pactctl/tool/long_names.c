@@ -3,11 +3,13 @@
 #include <stdlib.h>
 
 #include "fs/pactctl/tool/ask.h"
+#include "fs/pactctl/tool/mount_path.h"
 #include "proto/base/memory.h"
 #include "replica/state/apply/long_name.h"
 
 char *shorten_where(struct where *at)
 {
+    mount_path_warn(*at);
     char *room = mem_alloc(at->path.len + 1);
     at->path = short_path(at->path, false, room);
     return room;
@@ -17,6 +19,7 @@ char *shorten_where(struct where *at)
 static char *shorten_operation(struct request *op)
 {
     if (op->kind == OP_CREATE) {
+        mount_path_warn(op->create.at);
         char *room = mem_alloc(op->create.at.path.len + 1);
         short_name_create(&op->create, room);
         return room;

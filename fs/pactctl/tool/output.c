@@ -103,9 +103,9 @@ int output_keep(struct output *output)
 
 void output_drop(struct output *output)
 {
+    if (output->partial != NULL) /* After the close, the name could belong to another process. */
+        unlink(output->partial);
     if (output->file != stdout)
         fclose(output->file);
-    if (output->partial != NULL)
-        unlink(output->partial);
     output_forget(output);
 }

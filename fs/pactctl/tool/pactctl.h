@@ -33,11 +33,12 @@ struct tool {
     const char *key_source;     /* the file that tool_find has read the key from, or NULL */
     const char *key_file;       /* `key_source`, if the client may read a new key from that file; otherwise NULL */
     char default_key[PATH_MAX]; /* the path of mount.key in config_dir */
-    char default_key_refusal[PATH_MAX + 64]; /* the message if the replicas refuse that key */
-    bool key_is_default;                     /* No option or variable has named the key. */
-    char listed[SERVERS_TEXT_BYTES];         /* the servers that a file in config_dir names */
-    bool uses_server_file;                   /* That file is `servers`. */
-    bool is_given;                           /* tool_use was called. */
+    char default_key_refusal[PATH_MAX + 128]; /* the message if the replicas refuse that key */
+    bool key_is_default;                      /* No option or variable has named the key. */
+    bool key_is_unreadable;                   /* This user may not read the default key. */
+    char listed[SERVERS_TEXT_BYTES];          /* the servers that a file in config_dir names */
+    bool uses_server_file;                    /* That file is `servers`. */
+    bool is_given;                            /* tool_use was called. */
 
     struct client *client; /* set by the functions of connect.h */
 };
@@ -57,8 +58,8 @@ void tool_use(struct tool *tool, const char *servers, const struct link_keys *ke
 
 void tool_close(struct tool *tool);
 struct moment;
-/* Submits a request and waits. A refusal is reported with `what`, such as a path. Returns an exit code. */
-int tool_call(struct tool *tool, const struct request *request, const char *what, struct result *result);
+/* Subscribes and waits. Returns ERR_OK or an error code. */
+int tool_subscribe(struct tool *tool, enum subscription_kind kind, uint64_t id);
 
 /* Fails with a message if the ensemble has not reached this state version. Returns an exit code. */
 int need_version(const struct state *state, uint32_t version);
@@ -117,6 +118,8 @@ void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
 
 /* --- parents.c --- */
 
+/* Gives a new znode the owner, group and mode that it would get through a mount. */
+void create_as_caller(struct tool *tool, struct op_create *create);
 /* Creates a directory and its missing parents. Returns ERR_OK, also if it exists, or an error code. */
 int make_directories(struct tool *tool, struct where at);
 /* The same for a lock or an election, which may use the reserve of a full tree. */

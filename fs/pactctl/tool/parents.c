@@ -1,8 +1,11 @@
 /* Creates the missing directories of a path, as mkdir -p does. */
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "fs/pactctl/tool/mount_path.h"
 
 bool has_lock_reserve(struct tool *tool)
 {
@@ -11,16 +14,33 @@ bool has_lock_reserve(struct tool *tool)
     return known;
 }
 
+/* A missing directory will inherit from the directory above. */
+void create_as_caller(struct tool *tool, struct op_create *create)
+{
+    struct node_stat above;
+    struct where at = create->at;
+    const mode_t mask = umask(0);
+    umask(mask);
+    mount_path_warn(at);
+    do
+        at = parent_of(at);
+    while (ask_stat(tool, at, &above) == ERR_NO_NODE && at.path.len > 0);
+    create->uid = geteuid();
+    create->gid = above.mode & S_ISGID ? above.gid : getegid();
+    create->mode = create->kind == KIND_DIRECTORY ? (0777 & ~mask) | (above.mode & S_ISGID) : 0666 & ~mask;
+}
+
 /* Makes one directory unless it is there. */
 static int make_directory(struct tool *tool, struct where at, bool for_lock)
 {
-    struct request request = {.kind = OP_CREATE, .create = {.at = at, .kind = KIND_DIRECTORY, .mode = DIRECTORY_MODE}};
+    struct request request = {.kind = OP_CREATE, .create = {.at = at, .kind = KIND_DIRECTORY}};
     struct node_stat stat;
     struct result result;
     int code = ask_stat(tool, at, &stat);
     if (code != ERR_NO_NODE)
         return code;
     request.create.for_lock = for_lock;
+    create_as_caller(tool, &request.create);
     tool_submit(tool, &request, &result);
     return result.code == ERR_EXISTS ? ERR_OK : result.code;
 }

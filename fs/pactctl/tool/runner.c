@@ -136,6 +136,17 @@ static void add_children(struct descendants *found, const char *directory)
     globfree(&threads);
 }
 
+static void tell_unsignalled(pid_t pid)
+{
+    static bool has_told;
+    if (errno != EPERM || has_told)
+        return;
+    has_told = true;
+    fail("process %d belongs to another user and cannot be ended, so it may run beside the next holder: "
+         "end it as root, and put sudo before pactctl",
+         pid);
+}
+
 /* A parent gets the signal before its children, or a script would go on to its next command. */
 static void signal_descendants(const struct runner *runner, int number)
 {
@@ -148,11 +159,12 @@ static void signal_descendants(const struct runner *runner, int number)
         if (process < 0)
             continue;
         add_children(&found, directory);
-        syscall(SYS_pidfd_send_signal, process, number, NULL, 0);
+        if (syscall(SYS_pidfd_send_signal, process, number, NULL, 0) != 0)
+            tell_unsignalled(found.list[i]);
         close(process);
     }
-    if (found.count == 0 && runner->child != 0)
-        kill(runner->child, number);
+    if (found.count == 0 && runner->child != 0 && kill(runner->child, number) != 0)
+        tell_unsignalled(runner->child);
     free(found.list);
 }
 
@@ -201,8 +213,8 @@ static enum runner_event take_signal(struct runner *runner, const struct signalf
     const bool forwards = runner->child != 0 && !has_reached_group(info);
     if (forwards && ends && runner->relay == RELAY_TO_ALL)
         signal_descendants(runner, number);
-    else if (forwards)
-        kill(runner->child, number);
+    else if (forwards && kill(runner->child, number) != 0)
+        tell_unsignalled(runner->child);
     if (!ends && (runner->child != 0 || number == SIGWINCH))
         return RUNNER_WOKEN;
     runner->signal = number;
@@ -279,6 +291,30 @@ void runner_stop(struct runner *runner)
         runner_wait(runner, clock_boot_ms() + KILL_AGAIN_MS);
     }
     runner->child = 0;
+}
+
+bool runner_has_orphans(struct runner *runner)
+{
+    return reap(runner);
+}
+
+/* A shell gives a background job /dev/null as its input. */
+bool runner_is_draining(struct runner *runner)
+{
+    struct descendants found = {0};
+    bool drains = false;
+    if (reap(runner))
+        add_children(&found, "/proc/self");
+    for (size_t i = 0; i < found.count && !drains; i++) {
+        char path[32];
+        snprintf(path, sizeof path, "/proc/%d/fd/0", found.list[i]);
+        char target[32] = "", ours[32] = "";
+        (void)!readlink("/proc/self/fd/0", ours, sizeof ours - 1);
+        drains = readlink(path, target, sizeof target - 1) > 0 && strncmp(target, "pipe:", strlen("pipe:")) == 0 &&
+                 strcmp(target, ours) != 0;
+    }
+    free(found.list);
+    return drains;
 }
 
 int runner_finish(struct runner *runner)

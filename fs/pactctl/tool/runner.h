@@ -62,6 +62,10 @@ enum runner_event runner_wait(struct runner *runner, uint64_t until_ms);
 int runner_start(struct runner *runner, char *const *command);
 /* Terminates the command and all its descendants: SIGTERM first, and SIGKILL after kill_after_ms. */
 void runner_stop(struct runner *runner);
+/* Returns whether processes that the command has started are still running. */
+bool runner_has_orphans(struct runner *runner);
+/* Returns whether one of them reads a pipe of the job, as the gzip of `>(gzip >FILE)` does. */
+bool runner_is_draining(struct runner *runner);
 /* Waits for the command to end, and returns its exit code. */
 int runner_finish(struct runner *runner);
 

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 
 enum {
@@ -23,6 +24,7 @@ struct behind {
     long preemptions;  /* this thread's count of preemptions at the last window */
     int64_t worked_ns; /* this thread's processor time at the last window */
     unsigned rests_due;
+    struct progress progress;
 };
 
 /* Pauses if other threads have wanted this processor recently. A low priority would not free the disk for them, and
@@ -58,6 +60,7 @@ static bool hand_over_window(struct behind *behind)
     }
     (void)sync_file_range(behind->fd, behind->handed, WRITE_BEHIND_BYTES, SYNC_FILE_RANGE_WRITE);
     behind->handed += WRITE_BEHIND_BYTES;
+    progress_show(&behind->progress, (uint64_t)behind->handed / KIB, 0);
     give_way(behind);
     return true;
 }
@@ -85,6 +88,7 @@ static int close_behind(void *cookie)
 {
     struct behind *behind = cookie;
     const int fd = behind->fd;
+    progress_end(&behind->progress);
     free(behind);
     return close(fd);
 }
@@ -93,5 +97,6 @@ FILE *write_behind_open(int fd)
 {
     struct behind *behind = mem_new(sizeof *behind);
     behind->fd = fd;
+    behind->progress.what = "writing, KiB";
     return mem_check(fopencookie(behind, "w", (cookie_io_functions_t){.write = write_windows, .close = close_behind}));
 }

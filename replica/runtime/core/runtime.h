@@ -71,6 +71,7 @@ struct attachment {
     uint64_t key;                /* the name of the key that the link was made with */
     uint64_t principal;          /* the owner of that key (replica/state/principal.h) */
     uint64_t host_id;            /* the host whose own key that is (replica/state/credential/credential.h), or 0 */
+    uint64_t reader_due_ms;      /* when a link without a session next reports its host as seen */
     bool judged;                 /* the value of `judged` in its ATTACHED message */
     uint64_t session;            /* 0: an observer */
     struct message_attach asked; /* its ATTACH message, which borrows from `host` and `release` */

@@ -66,6 +66,11 @@ uint64_t session_table_deadline_ms(const struct live_session *session)
     return session->heard + session->timeout_ms + (session->is_client ? session->timeout_ms / CLIENT_MARGIN_SHARE : 0);
 }
 
+bool session_table_serves(const struct live_session *session)
+{
+    return session && !session->closing && !session->is_ended;
+}
+
 void session_table_heard(struct session_table *table, struct live_session *session)
 {
     session->heard = table->now_ms;

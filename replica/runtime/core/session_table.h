@@ -28,6 +28,7 @@ struct live_session {
     uint32_t timeout_ms;
     bool is_client;                /* The session is that of a ZooKeeper client. */
     bool closing;                  /* Its close is proposed, so heartbeats are no longer acknowledged. */
+    bool is_ended;                 /* An operator has ended it. It keeps its locks until its lease has run out. */
     bool has_leftovers;            /* The close is applied, and has left znodes for the leader to delete. */
     bool asked_resend;             /* A resend was already requested for the current gap in its numbers. */
     struct attachment *attachment; /* NULL: no link carries it */
@@ -49,6 +50,8 @@ void session_table_free(struct session_table *table);
 struct live_session *session_table_find(struct session_table *table, uint64_t id);
 struct live_session *session_table_add(struct session_table *table, const struct session_info *info);
 void session_table_remove(struct session_table *table, struct live_session *session);
+/* Returns whether the session may still be renewed, resumed and used. It may be NULL. */
+bool session_table_serves(const struct live_session *session);
 void session_table_heard(struct session_table *table, struct live_session *session);
 /* Returns the running time at which the session expires unless it is heard from. */
 uint64_t session_table_deadline_ms(const struct live_session *session);

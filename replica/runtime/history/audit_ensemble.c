@@ -104,10 +104,11 @@ static bool describe_credential(const struct state *state, const struct op_crede
                                 char id[ID_TEXT_BYTES], char detail[DETAIL_BYTES])
 {
     static const enum audit_event events[CREDENTIAL_LAST + 1] = {
-        [CREDENTIAL_INVITE] = AUDIT_INVITED,        [CREDENTIAL_WITHDRAW] = AUDIT_WITHDRAWN,
-        [CREDENTIAL_ADD_HOST] = AUDIT_JOINED,       [CREDENTIAL_REVOKE] = AUDIT_HOST_REVOKED,
-        [CREDENTIAL_RETIRE_SHARED] = AUDIT_REKEYED, [CREDENTIAL_RENEW] = AUDIT_REKEYED,
-        [CREDENTIAL_PRUNE] = AUDIT_HOST_REVOKED,    [CREDENTIAL_RETIRE_OLD] = AUDIT_REKEYED};
+        [CREDENTIAL_INVITE] = AUDIT_INVITED,           [CREDENTIAL_WITHDRAW] = AUDIT_WITHDRAWN,
+        [CREDENTIAL_ADD_HOST] = AUDIT_JOINED,          [CREDENTIAL_REVOKE] = AUDIT_HOST_REVOKED,
+        [CREDENTIAL_RETIRE_SHARED] = AUDIT_REKEYED,    [CREDENTIAL_RENEW] = AUDIT_REKEYED,
+        [CREDENTIAL_PRUNE] = AUDIT_HOST_REVOKED,       [CREDENTIAL_RETIRE_OLD] = AUDIT_REKEYED,
+        [CREDENTIAL_END_SESSION] = AUDIT_SESSION_ENDED};
     const struct credential *added =
         op->action == CREDENTIAL_RENEW || op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_ADD_HOST
             ? state_credential_of_key(state, principal_key_name(op->key.at))
@@ -120,6 +121,12 @@ static bool describe_credential(const struct state *state, const struct op_crede
         snprintf(detail, DETAIL_BYTES, "shared key retired");
     if (op->action == CREDENTIAL_INVITE || op->action == CREDENTIAL_WITHDRAW) {
         snprintf(id, ID_TEXT_BYTES, "%" PRIx64, added ? added->id : op->id);
+        change->subject = bytes_of_text(id);
+    }
+    struct session_info ended;
+    if (op->action == CREDENTIAL_END_SESSION && state_session(state, op->session, &ended)) {
+        snprintf(id, ID_TEXT_BYTES, "%" PRIx64, ended.id);
+        snprintf(detail, DETAIL_BYTES, "of pid %u on %.64s", ended.pid, ended.host);
         change->subject = bytes_of_text(id);
     }
     return change->event != 0;

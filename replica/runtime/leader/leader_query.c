@@ -209,7 +209,7 @@ void leader_queries_ask_anew(struct replica *replica)
 static bool session_lives(struct replica *replica, uint64_t id)
 {
     struct live_session *session = session_table_find(&replica->session_table, id);
-    if (!session || session->closing)
+    if (!session_table_serves(session))
         return false;
     session_table_heard(&replica->session_table, session);
     return !replica->leader.taking_over;

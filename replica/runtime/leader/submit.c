@@ -133,7 +133,7 @@ static int submit_take(struct replica *replica, const struct request *request, s
         replica->leader.turned_down = true;
         return ERR_OK;
     }
-    if (!session || session->closing || request_check(request) != ERR_OK || !state_knows(replica->state, request))
+    if (!session_table_serves(session) || request_check(request) != ERR_OK || !state_knows(replica->state, request))
         return ERR_OK;
     if (pipeline_propose(replica, &(struct entry){0}, encoded) == ERR_OK)
         session_table_take(&replica->session_table, session, request->take_session.timeout_ms);
@@ -207,7 +207,7 @@ int submit_request(struct replica *replica, const struct peer_forward *from, str
         replica->leader.turned_down = true;
         return ERR_OK;
     }
-    if (!session || session->closing)
+    if (!session_table_serves(session))
         return ERR_OK;
     session_table_heard(&replica->session_table, session);
     if (!is_next(replica, session, from->number, attachment, peer))

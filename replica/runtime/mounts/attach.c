@@ -85,7 +85,7 @@ static void resume_session(struct replica *replica, struct attachment *attachmen
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session's secret does not match");
     else if (info->principal != attachment->principal && !principal_may_all(replica->state, attachment->principal))
         attachment_refuse(replica, attachment, ERR_ACCESS, "the session is another principal's");
-    else if (session_table_find(&replica->session_table, info->id)->closing ||
+    else if (!session_table_serves(session_table_find(&replica->session_table, info->id)) ||
              state_host_is_revoked(replica->state, info))
         attachment_refuse(replica, attachment, ERR_SESSION_EXPIRED, "the session is being closed");
     else

@@ -2,6 +2,8 @@
 
 #include <utlist.h>
 
+#include "proto/base/number.h"
+#include "proto/os/clock.h"
 #include "replica/runtime/core/attachment.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/state/access/credentials.h"
@@ -28,6 +30,22 @@ void hosts_report(struct replica *replica, const struct attachment *attachment)
                           bytes_are(request.credential.release, host->release);
     if (!is_known)
         pipeline_propose_own(replica, &request); /* If that fails, the replica sends its mounts away anyway. */
+}
+
+/* Reads must not fill the log. All hosts together cause at most ten entries a second. */
+void hosts_note_reader(struct replica *replica, struct attachment *attachment)
+{
+    enum { EACH_HOST_MS = 100, LEAST_MS = 1000, SAME_LINK_MS = 600000 };
+    if (!attachment->host_id || attachment->session || attachment->state == CLOSING || !replica->serving ||
+        replica->full || clock_ms() < attachment->reader_due_ms ||
+        state_version(replica->state) < STATE_VERSION_SEEN_READERS)
+        return;
+    attachment->reader_due_ms = clock_ms() + SAME_LINK_MS;
+    const struct credential *host = state_credential(replica->state, attachment->host_id);
+    if (host &&
+        credential_is_unseen(host, clock_wall_ns(), number_max(state_hosts(replica->state) * EACH_HOST_MS, LEAST_MS)))
+        pipeline_propose_own(replica, &(struct request){.kind = OP_CREDENTIAL,
+                                                        .credential = {.action = CREDENTIAL_SEEN, .id = host->id}});
 }
 
 void hosts_announced(struct replica *replica, const struct entry *entry)

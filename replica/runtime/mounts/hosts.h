@@ -10,5 +10,7 @@
 void hosts_report(struct replica *replica, const struct attachment *attachment);
 /* Call it after a successful CREDENTIAL_ANNOUNCE. It asks the mounts of that host to come again with the new key. */
 void hosts_announced(struct replica *replica, const struct entry *entry);
+/* Records that a host reads without a session, so that `pactctl host prune` spares the host. */
+void hosts_note_reader(struct replica *replica, struct attachment *attachment);
 
 #endif

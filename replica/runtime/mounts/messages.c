@@ -10,6 +10,7 @@
 #include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/queries.h"
 #include "replica/runtime/mounts/room.h"
@@ -124,6 +125,8 @@ static void dispatch(struct replica *replica, struct attachment *attachment, con
     default:
         attachment_refuse(replica, attachment, ERR_BAD_FORMAT, "the client sent a message that only replicas may send");
     }
+    if (message->kind == MESSAGE_QUERY || attachment->asked.observer)
+        hosts_note_reader(replica, attachment);
 }
 
 /* --- events of the port --- */
@@ -171,14 +174,14 @@ static void on_down(void *arg, struct peer *peer, int code)
     report(REPORT_DEBUG, "a link went down: %s", error_text(code));
 }
 
-static void on_turned_away(void *arg, int code)
+static void on_turned_away(void *arg, int code, const char *address)
 {
     struct replica *replica = arg;
     uint64_t now_ms = clock_ms();
     if (now_ms < replica->mounts.turned_away_ms + TURNED_AWAY_MS)
         return; /* A refused client must not flood the log. */
     replica->mounts.turned_away_ms = now_ms;
-    report(REPORT_WARN, "a client was turned away: %s", error_text(code));
+    report(REPORT_WARN, "a client was turned away: %s (from %s)", error_text(code), address);
 }
 
 static int on_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])

@@ -232,8 +232,22 @@ static bool has_ended_a_key(const struct state *state, const struct entry *entry
     return action != CREDENTIAL_INVITE && action != CREDENTIAL_ANNOUNCE && action != CREDENTIAL_RENEW;
 }
 
+/* The client may be stopped or cut off, so only the expiry frees its locks. */
+static void stop_serving(struct replica *replica, uint64_t id)
+{
+    struct live_session *session = session_table_find(&replica->session_table, id);
+    session->is_ended = true;
+    if (session->attachment)
+        attachment_refuse(replica, session->attachment, ERR_SESSION_EXPIRED,
+                          "pactctl sessions end has ended the session");
+}
+
 static void credential_applied(struct replica *replica, const struct entry *entry)
 {
+    if (entry->request.credential.action == CREDENTIAL_END_SESSION) {
+        stop_serving(replica, entry->request.credential.session);
+        return;
+    }
     if (entry->request.credential.action == CREDENTIAL_ANNOUNCE)
         hosts_announced(replica, entry);
     if (entry->request.credential.key.len > 0 && entry->request.credential.under == 0)

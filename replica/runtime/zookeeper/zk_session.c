@@ -109,7 +109,7 @@ static bool claim_session(struct zk *zk, struct zk_link *link)
 {
     const struct live_session *known = session_table_find(&zk->replica->session_table, link->session);
     struct session_info info;
-    if (!known || known->closing || !state_session(zk->replica->state, link->session, &info) || !info.client ||
+    if (!session_table_serves(known) || !state_session(zk->replica->state, link->session, &info) || !info.client ||
         !session_has_secret(&info, link->password))
         return false;
     link->needs_sasl = info.principal != link->principal;

@@ -327,6 +327,10 @@ static int note_sighting(struct apply *apply, const struct op_credential *op)
 {
     struct session *session = session_find(apply->state, op->session);
     const struct credential *known = state_credential(apply->state, op->id);
+    if (op->session == 0 && apply->state->version >= STATE_VERSION_SEEN_READERS) {
+        credential_note_seen(apply, op->id);
+        return ERR_OK;
+    }
     if (session == NULL || session->info.client || state_host_is_revoked(apply->state, &session->info))
         return ERR_NO_SESSION;
     if (op->id != 0 && (known == NULL || known->kind != CREDENTIAL_HOST))
@@ -340,6 +344,14 @@ static int note_sighting(struct apply *apply, const struct op_credential *op)
     set_text(host.release, op->release);
     credential_put(&apply->state->credentials, &host);
     return ERR_OK;
+}
+
+static int may_end_session(struct apply *apply, const struct op_credential *op)
+{
+    const struct session *session = session_find(apply->state, op->session);
+    if (session == NULL || op->session == apply->entry->session)
+        return ERR_NO_NODE;
+    return has_full_access(apply) || session->info.principal == sender(apply)->principal ? ERR_OK : ERR_NOT_PERMITTED;
 }
 
 /* --- principals --- */
@@ -382,13 +394,19 @@ static int retire_shared(struct apply *apply, const struct op_credential *op)
 
 int apply_credential(struct apply *apply, const struct op_credential *op)
 {
-    static int (*const actions[])(struct apply * apply, const struct op_credential *op) = {
-        [CREDENTIAL_INVITE] = invite,           [CREDENTIAL_WITHDRAW] = withdraw_token,
-        [CREDENTIAL_ADD_HOST] = add_host,       [CREDENTIAL_ANNOUNCE] = announce_host,
-        [CREDENTIAL_REVOKE] = revoke_host,      [CREDENTIAL_RETIRE_SHARED] = retire_shared,
-        [CREDENTIAL_SEEN] = note_sighting,      [CREDENTIAL_RENEW] = renew_host,
-        [CREDENTIAL_BIND] = bind_all,           [CREDENTIAL_PRUNE] = revoke_host,
-        [CREDENTIAL_RETIRE_OLD] = retire_shared};
+    static int (*const actions[])(struct apply * apply,
+                                  const struct op_credential *op) = {[CREDENTIAL_INVITE] = invite,
+                                                                     [CREDENTIAL_WITHDRAW] = withdraw_token,
+                                                                     [CREDENTIAL_ADD_HOST] = add_host,
+                                                                     [CREDENTIAL_ANNOUNCE] = announce_host,
+                                                                     [CREDENTIAL_REVOKE] = revoke_host,
+                                                                     [CREDENTIAL_RETIRE_SHARED] = retire_shared,
+                                                                     [CREDENTIAL_SEEN] = note_sighting,
+                                                                     [CREDENTIAL_RENEW] = renew_host,
+                                                                     [CREDENTIAL_BIND] = bind_all,
+                                                                     [CREDENTIAL_PRUNE] = revoke_host,
+                                                                     [CREDENTIAL_RETIRE_OLD] = retire_shared,
+                                                                     [CREDENTIAL_END_SESSION] = may_end_session};
     if ((apply->entry->session == 0) != (op->action == CREDENTIAL_SEEN || op->action == CREDENTIAL_BIND))
         return ERR_NOT_PERMITTED;
     if (apply->entry->session != 0 && state_host_is_revoked(apply->state, sender(apply)))

@@ -318,12 +318,25 @@ int apply_set_quota(struct apply *apply, const struct op_set_quota *op)
     return ERR_OK;
 }
 
+static bool are_unchanged(struct apply *apply, const struct op_check *op)
+{
+    for (size_t at = 0; at < op->unchanged.len; at += sizeof(uint64_t)) {
+        int code;
+        const uint64_t id = le_get((const uint8_t *)op->unchanged.at + at, sizeof id);
+        const struct node *node = apply_find(apply, (struct where){.id = id & ~CHECK_NAMES}, &code);
+        if (node == NULL || node_target(node)->attr.change_zxid > op->since_zxid ||
+            ((id & CHECK_NAMES) && node_is_directory(node) && node_directory(node)->attr.pzxid > op->since_zxid))
+            return false;
+    }
+    return true;
+}
+
 /* Every mismatch has the same code, so the result does not tell what lies outside a grant. */
 static int check_path(struct apply *apply, const struct op_check *op)
 {
     int code;
     struct node *name = apply_find(apply, op->at, &code);
-    if (name == NULL || node_target(name)->id != op->expect_id)
+    if (name == NULL || node_target(name)->id != op->expect_id || !are_unchanged(apply, op))
         return ERR_BAD_VERSION;
     apply_result_id(apply, name);
     return ERR_OK;

@@ -123,6 +123,10 @@ static int write_check(const struct op_write *op, uint64_t max_data)
 
 static int condition_check(const struct op_check *op)
 {
+    if (op->unchanged.len > LIMIT_CHECKED_BYTES)
+        return ERR_TOO_BIG;
+    if (op->since_zxid != 0 ? op->expect_id == 0 || op->unchanged.len % sizeof(uint64_t) != 0 : op->unchanged.len > 0)
+        return ERR_INVALID;
     if (op->expect_id != 0 && (op->must_not_exist || op->version != NO_VERSION_CHECK))
         return ERR_INVALID;
     return version_check(op->at, op->version);
@@ -303,6 +307,7 @@ static int credential_check(const struct op_credential *op)
             return ERR_INVALID;
         return principal_key_check(op->key);
     case CREDENTIAL_WITHDRAW:
+    case CREDENTIAL_END_SESSION:
         return ERR_OK;
     case CREDENTIAL_ADD_HOST:
         return host_name_check(op->name) == ERR_OK ? principal_key_check(op->key) : ERR_INVALID;

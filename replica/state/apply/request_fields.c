@@ -64,6 +64,8 @@ static void visit_op(const struct visitor *visitor, const struct request *op)
         break;
     case OP_CHECK:
         visit_field(visitor, &op->check.at.path, FIELD_PATH);
+        if (op->check.since_zxid != 0) /* The drafts of earlier versions lack this field. */
+            visit_field(visitor, &op->check.unchanged, FIELD_OTHER);
         break;
     case OP_LINK:
         visit_field(visitor, &op->link.of.path, FIELD_PATH);

@@ -89,6 +89,8 @@ static uint32_t of_set_attr(const struct request *request)
 
 static uint32_t of_check(const struct request *request)
 {
+    if (request->check.since_zxid != 0)
+        return STATE_VERSION_READ_CHECKS;
     return request->check.expect_id != 0 ? STATE_VERSION_PATH_CHECKS : 0;
 }
 
@@ -114,6 +116,8 @@ static uint32_t of_session(const struct request *request)
 /* Before that version, the fields of an origin are ignored, as they are by replicas that do not know them. */
 static uint32_t of_credential(const struct request *request)
 {
+    if (request->credential.action == CREDENTIAL_END_SESSION)
+        return STATE_VERSION_END_SESSION;
     return request->credential.action >= CREDENTIAL_RENEW ? STATE_VERSION_ORIGINS : 0;
 }
 

@@ -91,7 +91,8 @@ check "umount ends it for good" eval 'inside umount /mnt/pact && eventually is p
 check "it starts again" inside systemctl start pactfs
 check "and answers when systemctl returns" inside test -d /mnt/pact/made-at-once
 check "it stops" inside systemctl stop pactfs
-check "nothing is mounted then" not inside mountpoint -q /mnt/pact
+check "only the placeholder is mounted then" test "$(inside findmnt -no SOURCE /mnt/pact)" = pactfs-placeholder
+check "which takes no file" not inside touch /mnt/pact/lost
 shut_down
 stop_pactd
 finish

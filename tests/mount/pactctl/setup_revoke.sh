@@ -67,6 +67,9 @@ pruned() { on 1 -j host prune "$@" | jq -rs 'map(.name) | join(" ")'; }
 gives "no host has been away for 30 days" "" pruned --unseen 30d
 gives "-n lists neither members nor hosts with a session" "template team" pruned --unseen 1ms -n
 check "  and revokes nothing" opens template/mount.key
+last_seen() { on 1 -j hosts | jq 'select(.name == "template") | .last_seen_ns'; }
+is_seen_after() { on template ls / && [[ $(last_seen) != "$1" ]]; }
+check "a host that only reads counts as seen" eventually is_seen_after "$(last_seen)"
 exits 1 "full access" on team host prune --unseen 1ms
 gives "prune" "template team" pruned --unseen 1ms
 check "  ends the keys" not opens template/mount.key

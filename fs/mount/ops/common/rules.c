@@ -1,6 +1,7 @@
 #include "fs/mount/ops/common/rules.h"
 
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/base/pages.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
@@ -9,6 +10,7 @@
 #include "fs/mount/files/file.h"
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/processes/fence.h"
+#include "proto/os/clock.h"
 
 bool mount_ghost(struct mount *mount, fuse_req_t req)
 {
@@ -20,10 +22,25 @@ int mount_may_change(fuse_req_t req)
     return mount_may_claim(req, 0);
 }
 
+/* The caller sees only "Stale file handle". */
+static void explain_fence(pid_t tid)
+{
+    enum { AGAIN_MS = 10000 };
+    static _Atomic uint64_t quiet_until_ms;
+    if (clock_ms() < quiet_until_ms)
+        return;
+    quiet_until_ms = clock_ms() + AGAIN_MS;
+    log_line("process %d gets \"Stale file handle\", because its shell or job has lost a lock or an owned node: "
+             "take that lock again in a new process, or log in again",
+             tid);
+}
+
 int mount_may_claim(fuse_req_t req, uint64_t claim)
 {
     struct mount *mount = mount_of(req);
     int code = mount->read_only ? ERR_READ_ONLY : fence_check_claim(req, claim);
+    if (code == ERR_SESSION_EXPIRED)
+        explain_fence(fuse_req_ctx(req)->pid);
     return code != ERR_OK ? code : client_writable(mount->client);
 }
 

@@ -9,6 +9,7 @@
 #include "fs/client/ranked_lock.h"
 #include "fs/client/txn/txn.h"
 #include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/rules.h"
@@ -36,6 +37,7 @@ struct txn_file {
     /* A privileged program that inherits the descriptor must not lend its rights to the opener's text. */
     uid_t uid;
     gid_t gid;
+    pid_t opener; /* A thread. */
     pid_t writer; /* The process that has written last. */
     bool has_fenced_writer;
     char *text;
@@ -65,7 +67,8 @@ static struct txn_file *find_txn(uint64_t fh)
 static struct txn_file *add_txn(fuse_req_t req, uint64_t fh)
 {
     struct txn_file *file = mem_new(sizeof *file);
-    *file = (struct txn_file){.fh = fh, .uid = fuse_req_ctx(req)->uid, .gid = fuse_req_ctx(req)->gid};
+    *file = (struct txn_file){
+        .fh = fh, .uid = fuse_req_ctx(req)->uid, .gid = fuse_req_ctx(req)->gid, .opener = fuse_req_ctx(req)->pid};
     HASH_ADD(hh, files, fh, sizeof file->fh, file);
     return file;
 }
@@ -158,11 +161,16 @@ static void forget_txn(uint64_t fh)
 {
     mutex_lock(&lock);
     struct txn_file *file = find_txn(fh);
+    const bool is_unread = file && file->state == TXN_COLLECTS && file->len;
     if (file) {
         enter_state(file, TXN_COLLECTS, ERR_OK, NULL);
         HASH_DEL(files, file);
     }
     mutex_unlock(&lock);
+    static _Atomic bool has_warned;
+    if (is_unread && !atomic_exchange(&has_warned, true))
+        log_line("process %d wrote a transaction that was not committed: flush the text, and then read the result",
+                 file->writer);
     free(file);
 }
 
@@ -261,7 +269,8 @@ static void read_txn(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, 
     reply_result(req, file, (uint64_t)offset, size);
 }
 
-/* The shell that has started a killed writer may still read. */
+/* The shell that has started a killed writer may still read. But if the opener gives up its own text unread, it must
+ * learn that nothing was committed. */
 static void flush_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     if (!is_txn(ino)) {
@@ -272,13 +281,17 @@ static void flush_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     mutex_lock(&lock);
     struct txn_file *file = find_txn(fi->fh);
     const bool has_written = file && file->state == TXN_COLLECTS && file->len && file->writer == pid;
+    const bool is_opener = has_written && file->opener == tid;
     mutex_unlock(&lock);
     if (has_written && inquire_killed(mount_of(req)->fdtables, pid, tid) == ANSWER_YES) {
         mutex_lock(&lock);
         refuse_input(file, 0, ERR_ROLLED_BACK, "the writer was killed");
         mutex_unlock(&lock);
     }
-    reply_code(req, ERR_OK);
+    struct sought_file sought = {
+        .ino = ino, .device = mount_of(req)->device, .place.number = NO_NUMBER, .last_seen = NO_NUMBER};
+    const bool gives_up = is_opener && inquire_holds(mount_of(req)->fdtables, pid, tid, &sought) == ANSWER_NO;
+    reply_code(req, gives_up ? ERR_ROLLED_BACK : ERR_OK);
 }
 
 static void release_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)

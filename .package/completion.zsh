@@ -1,0 +1,2 @@
+#compdef pactctl
+eval "$(pactctl completion zsh)" && _pactctl "$@"

@@ -1,0 +1,142 @@
+#include "fs/pactctl/apply/undo.h"
+
+#include <inttypes.h>
+#include <uthash.h>
+
+#include "fs/pactctl/archive/subtree.h"
+#include "proto/base/memory.h"
+
+bool undo_parse(const char *text, struct undo *undo)
+{
+    if (strspn(text, "0123456789abcdef") != UNDO_CLUSTER_DIGITS || text[UNDO_CLUSTER_DIGITS] != ':')
+        return false;
+    memcpy(undo->cluster, text, UNDO_CLUSTER_DIGITS);
+    undo->zxids = mem_grow(undo->zxids, strlen(text) * sizeof *undo->zxids);
+    undo->count = 0;
+    const char *at = text + UNDO_CLUSTER_DIGITS;
+    do {
+        char *end;
+        const uint64_t zxid = strtoull(at + 1, &end, 16);
+        if (strncmp(at + 1, "0x", 2) != 0 || zxid == UINT64_MAX ||
+            zxid <= (undo->count > 0 ? undo->zxids[undo->count - 1] : 1))
+            return false;
+        undo->zxids[undo->count++] = zxid;
+        at = end;
+    } while (*at == ',');
+    return *at == '\0';
+}
+
+enum author_bit { BY_CHANGE = 1, BY_OTHERS = 2 };
+
+struct touched_path {
+    char *path;
+    unsigned authors;
+    UT_hash_handle hh;
+};
+
+static struct touched_path *find_touched(struct touched_path *paths, const char *path)
+{
+    struct touched_path *found;
+    HASH_FIND_STR(paths, path, found);
+    return found;
+}
+
+static void note_touched(struct touched_path **paths, const char *path, enum author_bit author)
+{
+    struct touched_path *found = find_touched(*paths, path);
+    if (found == NULL) {
+        found = mem_new(sizeof *found);
+        found->path = mem_text(path);
+        HASH_ADD_KEYPTR(hh, *paths, found->path, strlen(path), found);
+    }
+    found->authors |= author;
+}
+
+/* Notes the paths that differ between two states. */
+static int note_difference(struct touched_path **paths, const struct subtree *earlier, const struct state *state,
+                           const struct node *top, enum author_bit author)
+{
+    struct tar tar = {0};
+    struct plan plan = {0};
+    int code = subtree_as_tar(earlier, &tar);
+    if (code == EXIT_DONE)
+        code =
+            plan_make(&(struct plan_sides){earlier->path, state, top, &tar, .deletes = true, .is_quiet = true}, &plan);
+    for (size_t i = 0; i < plan.count; i++)
+        note_touched(paths, plan.items[i].path, author);
+    plan_free(&plan);
+    tar_free(&tar);
+    return code;
+}
+
+/* Goes through the states before and after each transaction. Others have made what differs in the gaps. */
+static int find_authors(struct tool *tool, const struct undo *undo, const struct plan_sides *present,
+                        struct touched_path **paths)
+{
+    struct subtree earlier = {0};
+    char when[32];
+    int code = EXIT_DONE;
+    for (size_t i = 0; i < 2 * undo->count && code == EXIT_DONE; i++) {
+        const bool is_after = i % 2 == 1;
+        struct subtree later = {.path = present->path, .when = when, .may_be_missing = true};
+        snprintf(when, sizeof when, "0x%" PRIx64, undo->zxids[i / 2] - !is_after);
+        code = subtree_load(tool, &later);
+        if (code == EXIT_DONE && i > 0)
+            code = note_difference(paths, &earlier, later.state, later.top, is_after ? BY_CHANGE : BY_OTHERS);
+        state_free(earlier.state);
+        earlier = later;
+    }
+    if (code == EXIT_DONE)
+        code = note_difference(paths, &earlier, present->state, present->top, BY_OTHERS);
+    state_free(earlier.state);
+    return code;
+}
+
+static bool lies_below(const char *path, const char *directory)
+{
+    return strncmp(path, directory, strlen(directory)) == 0 && path[strlen(directory)] == '/';
+}
+
+/* The deletion of a directory follows those of its content, so the last spared name shows whether any content stays. */
+static int keep_own_items(struct touched_path *paths, struct plan *plan)
+{
+    char *spared = mem_text("");
+    size_t count = 0;
+    int code = EXIT_DONE;
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct plan_item item = plan->items[i];
+        const struct touched_path *touched = find_touched(paths, item.path);
+        if (touched == NULL || !(touched->authors & BY_CHANGE)) {
+            free(spared);
+            spared = item.path;
+            continue;
+        }
+        const bool holds_more = item.action == PLAN_DELETE && lies_below(spared, item.path);
+        if (code == EXIT_DONE && (holds_more || (touched->authors & BY_OTHERS)))
+            code = fail("%s: somebody has changed this znode since; nothing was changed. Undo the later change first; "
+                        "pactctl log shows it",
+                        holds_more ? spared : item.path);
+        plan->items[count++] = item;
+    }
+    plan->count = count;
+    free(spared);
+    return code;
+}
+
+int undo_narrow(struct tool *tool, const struct undo *undo, const struct plan_sides *present, struct plan *plan)
+{
+    struct touched_path *paths = NULL;
+    tool_close(tool);
+    int code = find_authors(tool, undo, present, &paths);
+    if (code == EXIT_DONE)
+        code = keep_own_items(paths, plan);
+    plan->condition.since_zxid = 0; /* Each item guards its own znode, and no other znode matters. */
+    struct touched_path *next = paths;
+    HASH_CLEAR(hh, paths);
+    while ((paths = next) != NULL) {
+        next = paths->hh.next;
+        free(paths->path);
+        free(paths);
+    }
+    return code;
+}

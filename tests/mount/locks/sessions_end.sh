@@ -1,0 +1,65 @@
+#!/bin/bash
+# pactctl sessions end frees a stuck lock, and keeps the contract of a lock.
+# shellcheck source=tests/mount/support/pactctl.common
+. "$(dirname "$0")/../support/pactctl.common"
+installed jq python3 || skip
+
+cd "$WORK" || exit 1
+PATH=$PACT_BIN:$PATH KEYS=$WORK/keys
+pactctl keygen "$KEYS" >/dev/null
+export PACTFS_KEY=$KEYS/mount.key
+start_ensemble 3
+start_mount "$WORK/a" -o session_timeout=3s
+start_mount "$WORK/b"
+mkdir a/team && sync b && mkfifo gate
+ctl grant --key-out team.key team /team rw >/dev/null
+team=(pactctl -s "$SERVERS" -k team.key)
+holder_of() { "${@:2}" locks | awk -v path="$1" '$NF == path { print $(NF - 2); exit }' | grep .; }
+
+echo "# a stopped holder on a mount"
+setsid bash -c 'exec 9>a/job; flock 9; mkdir "a/{ephemeral}alive"; kill -STOP $$; echo old >a/result' 2>holder.out &
+holder=$!
+eventually has_stopped_thread $holder
+session=$(holder_of /job ctl)
+exits 1 "another principal" "${team[@]}" sessions end "$session"
+check "the lock is still held" not flock -n b/job true
+ctl sessions end "$session" &
+status_is 0 ctl sessions end "$session"
+check "a second command at once succeeds too" wait $!
+check "the next holder starts" flock -n b/job sh -c 'echo new >b/result'
+check "the ephemeral is gone" test ! -e b/alive
+check "the host goes on with another session" eventually flock -n a/other true
+kill -CONT $holder
+check "the old holder cannot write" not wait $holder
+gives "the new holder's write stays" new ctl get /result
+check "the mount explains the fence" eventually grep -q 'has lost a lock' a.log
+check "the audit log names the author" grep -qE "session-ended.*${session#0x}.*principal=mount.*command=pactctl" <(ctl log)
+exits 1 "there is no session" ctl sessions end "$session"
+for id in '' 0 12 '1 2' 12345678901234567; do exits 2 "hexadecimal" ctl sessions end "$id"; done
+
+echo "# a job that ignores SIGTERM, with a granted key, while the leader dies"
+"${team[@]}" lock -t 3s /team/job sh -c 'trap "" TERM; echo $$ >pid; read -r _ <gate' 2>/dev/null &
+holder=$!
+eventually test -s pid
+session=$(holder_of /team/job "${team[@]}")
+ctl lock /team/job sh -c "! kill -0 $(<pid) 2>/dev/null" &
+next=$!
+"${team[@]}" sessions end "$session" &
+is_logged() { ctl log | grep "session-ended.*principal=team"; }
+eventually is_logged
+dead=$(leader)
+kill_replica "$dead"
+check "a principal ends its own session" wait $!
+check "the next holder starts only after the old job has ended" wait $next
+check "the old holder fails" not wait $holder
+
+echo "# a ZooKeeper client"
+python3 -c 'import kazoo' 2>/dev/null || { leave_out "the package python3-kazoo is not installed" && finish; }
+start_replica "$dead" --zookeeper 2181 --zookeeper-plain
+python3 "$(dirname "$0")/../zookeeper/lock_holder.py" 127.0.0.1:2181 4000 >client.out 2>/dev/null &
+eventually grep -q holds client.out
+status_is 0 ctl sessions end "$(printf %#x "$(ctl -j stat '/lock/*' | jq .ephemeralOwner)")"
+check "the client has been told" grep -q doubts client.out
+gives "its entry is gone" "" ctl ls /lock
+kill $!
+finish
