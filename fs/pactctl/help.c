@@ -85,15 +85,15 @@ static size_t edit_distance(const char *typed, const char *name)
 
 const struct command *find_command(const char *name)
 {
-    const struct command *nearest = commands;
+    const char *nearest = "help";
     for (const struct command *command = commands; command->name != NULL; command++) {
         if (strcmp(command->name, name) == 0)
             return command;
-        if (edit_distance(name, command->name) < edit_distance(name, nearest->name))
-            nearest = command;
+        if (edit_distance(name, command->name) < edit_distance(name, nearest))
+            nearest = command->name;
     }
-    if (edit_distance(name, nearest->name) <= (strlen(name) + 1) / 3)
-        usage("no command %s; did you mean %s?", name, nearest->name);
+    if (edit_distance(name, nearest) <= (strlen(name) + 1) / 3)
+        usage("no command %s; did you mean %s?", name, nearest);
     else
         usage("no command %s; pactctl --help lists them", name);
     return NULL;

@@ -27,7 +27,7 @@ describe() {
         find . -mindepth 1 -printf '%P\n' | LC_ALL=C sort | while IFS= read -r path; do describe_node "$path"; done
     )
     echo "== locks"
-    ctl locks | sed -E '1d; s/( 0x[0-9a-f ]{16}) [0-9a-f ]{10} ([^ ].* )/\1 \2/' # Earlier releases have no column for the session.
+    ctl locks | sed -E '1d; s/( 0x[0-9a-f ]{16}) 0x[0-9a-f ]{8} ([^ ].* )/\1 \2/' # Earlier releases have no column for the session.
     echo "== sessions"
     ctl sessions | awk '$4 == "300.0"'
 }

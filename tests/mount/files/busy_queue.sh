@@ -15,7 +15,7 @@ start_mount "$WORK/c" -o $patient,memory=512K
 : >"$WORK/delivered"
 python3 -B "$(dirname "$0")/busy_queue.py" "$count" "$WORK/delivered" "$WORK"/{a,b,c}/queue >"$WORK/out" 2>&1 &
 workers=$!
-has_delivered() { (($(wc -l <"$WORK/delivered") >= $1)) || has_exited $workers; }
+has_delivered() { (($(wc -l <"$WORK/delivered") >= $1)) || has_exited "$workers"; }
 for ((kills = 0; kills < 5; kills++)); do
     PATIENCE=600 eventually has_delivered $((count * (kills + 1) / 8)) || fail "the queue is stuck"
     killed=$(leader) || fail "nobody leads"
@@ -23,7 +23,7 @@ for ((kills = 0; kills < 5; kills++)); do
     start_replica "$killed"
     eventually all_follow || fail "replica $killed does not come back"
 done
-PATIENCE=600 eventually has_exited $workers || fail "the queue does not become empty"
+PATIENCE=600 eventually has_exited "$workers" || fail "the queue does not become empty"
 wait $workers || fail "$(<"$WORK/out")"
 pass "$(<"$WORK/out")"
 for name in a b c; do stop_mount "$WORK/$name"; done
