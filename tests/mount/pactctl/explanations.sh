@@ -2,7 +2,7 @@
 # Refusals name their cause and the next step, and the help is short.
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
-installed python3 || skip
+installed python3 script || skip
 
 cd "$WORK" || exit 1
 chmod 755 . && cp "$PACT_BIN/pactctl" .
@@ -26,6 +26,13 @@ start_ensemble 1
 exits 1 "may not read /etc/pactfs/mount.key" setpriv --reuid 1234 ./pactctl -s "$SERVERS" ls
 status_is 1 ./pactctl -s "$SERVERS" -k wrong/mount.key ls
 check "the replica names the client with the wrong key" eventually grep -q 'turned away.*from 127.0.0.1' replica-1.log
+
+echo "# progress"
+mkdir src && noise 8000000 >src/large
+for command in 'apply src /app' 'export /app app.tar' 'import app.tar /copy' 'backup all'; do
+    script -qec "./pactctl -s $SERVERS $command" /dev/null >terminal </dev/null
+    check "$command shows its progress on a terminal" grep -qE $'\r[a-z]+ing, [A-Za-z]+: [0-9]' terminal
+done
 
 echo "# a mount"
 start_mount "$WORK/m"
