@@ -52,13 +52,6 @@ const struct jute_field jute_event_fields[] = {
     {FIELD_END, 0},
 };
 
-const struct jute_field jute_multi_head_fields[] = {
-    IN(INT, jute_multi_head, op),
-    IN(FLAG, jute_multi_head, done),
-    IN(INT, jute_multi_head, error),
-    {FIELD_END, 0},
-};
-
 #define LISTED(...) __VA_ARGS__
 #define NONE                                                                                                           \
     {                                                                                                                  \

@@ -37,7 +37,6 @@ extern const struct jute_field jute_connected_fields[];
 extern const struct jute_field jute_request_header_fields[];
 extern const struct jute_field jute_reply_header_fields[];
 extern const struct jute_field jute_event_fields[];
-extern const struct jute_field jute_multi_head_fields[];
 
 /*
  * These return the fields of an operation's request (in struct zk_request), of its reply, and of its result in a multi

@@ -126,7 +126,10 @@ enum zk_error jute_read_reply(struct jute_reader *reader, int32_t op, struct zk_
 /* Reads the header of the next operation or result. Returns false at the end or if the header is incomplete. */
 static bool read_multi_head(struct jute_reader *reader, struct jute_multi_head *head)
 {
-    return read_fields(reader, jute_multi_head_fields, head) && !head->done;
+    head->op = jute_read_int(reader);
+    head->done = jute_read_flag(reader);
+    head->error = jute_read_int(reader);
+    return !reader->bad && !head->done;
 }
 
 static bool reader_fail(struct jute_reader *reader)
@@ -236,7 +239,9 @@ void jute_write_reply(struct jute_writer *writer, const struct zk_reply *reply)
 
 static void write_multi_head(struct jute_writer *writer, int32_t op, bool done, int32_t error)
 {
-    write_fields(writer, jute_multi_head_fields, &(struct jute_multi_head){op, done, error});
+    jute_write_int(writer, op);
+    jute_write_flag(writer, done);
+    jute_write_int(writer, error);
 }
 
 void jute_write_result(struct jute_writer *writer, const struct zk_reply *reply)
