@@ -175,6 +175,7 @@ static void carry_out_one(struct tale *tale, struct tale_node *node, const struc
         node->feeding[action->peer] = false;
         break;
     case ZAB_DROP:
+        node->feeding[action->peer] = false;
         tale_drop(tale, node->id, action->peer);
         break;
     case ZAB_COMMITTED:
@@ -220,6 +221,9 @@ void tale_step(struct tale *tale, struct tale_node *node, struct zab_event event
     if (node->zab == NULL)
         return;
     event.now_ms = tale->now_ms;
+    /* A core may have begun a feed before it learned that the link had ended. */
+    if (event.peer <= tale->members && (event.kind == ZAB_LINK_UP || event.kind == ZAB_LINK_DOWN))
+        node->feeding[event.peer] = false;
     if (event.peer <= tale->members)
         zab_step(node->zab, &event, &update);
     carry_out(tale, node, &update);

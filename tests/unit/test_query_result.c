@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "proto/base/memory.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 #include "replica/state/view.h"
@@ -22,6 +23,7 @@
 enum { ROOM = 8 * MIB, ENTRIES = 3000, IDS = 16384 };
 
 static uint8_t *room;
+static size_t room_bytes = ROOM;
 
 static int setup(void **state)
 {
@@ -53,7 +55,7 @@ static struct bytes answer_to(uint64_t principal, struct state *state, struct qu
     while (!last) {
         assert_int_equal(query_read(cursor, room + len, step, &part, &last), ERR_OK);
         len += part;
-        assert_true(len + step <= ROOM);
+        room = mem_reserve(room, &room_bytes, len + step, 1);
     }
     query_end(cursor);
     return (struct bytes){room, len};

@@ -200,7 +200,8 @@ static void paths_have_no_more_levels_than_fit_into_an_entry(void **state)
     for (size_t i = 0; i < sizeof path - 1; i++)
         path[i] = i % 2 ? '/' : 'd';
     for (size_t i = 0; i < OPS; i++)
-        ops[i] = (struct request){.kind = OP_CHECK, .check = {story_at(path), NO_VERSION_CHECK, true, 0}};
+        ops[i] = (struct request){.kind = OP_CHECK,
+                                  .check = {.at = story_at(path), .version = NO_VERSION_CHECK, .must_not_exist = true}};
     assert_int_equal(apply_all(*state, (struct request){.kind = OP_MULTI, .multi = {ops, OPS - 1}}), ERR_OK);
     assert_int_equal(apply_all(*state, (struct request){.kind = OP_MULTI, .multi = {ops, OPS}}), ERR_TOO_BIG);
 }

@@ -135,6 +135,7 @@ static void lies_end_no_core(void **state)
 {
     (void)state;
     uint64_t misled = 0;
+    play(62883797, &misled); /* A leader begins to feed a link that has ended, and then becomes a follower. */
     FOR_SEEDS (seed, SEEDS)
         play(seed, &misled);
     print_message("%d seeds, %d steps each, every tenth with a lie: %llu ensembles misled, no core ended by itself\n",
