@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -506,6 +507,22 @@ static void the_search_visits_only_what_expires(void **arg)
     assert_timed(few_ms < all_ms / 50);
 }
 
+/* In a virtual machine, the first use of a page can cost ten times as much as that of another page. So the heap gets
+ * all its pages before anything is measured. */
+static int touch_heap(void **unused)
+{
+    enum { HEAP_BYTES = 128 * MIB };
+    (void)unused;
+    mallopt(M_MMAP_MAX, 0);
+    mallopt(M_TRIM_THRESHOLD, -1);
+    void *heap = malloc(HEAP_BYTES);
+    if (heap == NULL)
+        return -1;
+    explicit_bzero(heap, HEAP_BYTES);
+    free(heap);
+    return 0;
+}
+
 #define STORY_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -524,5 +541,5 @@ int main(void)
         STORY_TEST(the_last_entry_of_a_large_file_copies_nothing),
         STORY_TEST(the_search_visits_only_what_expires),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, touch_heap, NULL);
 }
