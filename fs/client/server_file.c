@@ -8,7 +8,7 @@
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
-#include "proto/os/replace_file.h"
+#include "proto/os/draft_file.h"
 
 static const char marker[] = "# pactfs rewrites this file when the members change. Delete this line to stop that.\n";
 
@@ -71,7 +71,8 @@ int server_file_update(const char *path, const char *list, char *text, size_t te
     struct stat file;
     int error = 0;
     if (strcmp(old, content) != 0)
-        error = stat(path, &file) == 0 ? replace_file(path, content, file.st_mode & ACCESSPERMS) : errno;
+        error = stat(path, &file) == 0 ? draft_file_write(path, content, file.st_mode & ACCESSPERMS, DRAFT_REPLACES)
+                                       : errno;
     free(content);
     return error == 0 ? ERR_OK : error_say(ERR_IO, text, text_len, "cannot update %s: %s", path, strerror(error));
 }

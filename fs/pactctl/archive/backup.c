@@ -74,7 +74,7 @@ static int write_backup(struct tool *tool, struct output *output, bool *stale, s
     *info = (struct backup_info){.zxid = state_zxid(state), .nodes = state_nodes(state), .taken_ns = now_ns};
     memcpy(info->cluster, state_cluster(state), sizeof info->cluster);
     if (backup_write(state, info->taken_ns, output->file) != ERR_OK)
-        code = fail("%s: %s", output->partial == NULL ? "the output" : output->partial, strerror(errno));
+        code = fail("%s: %s", output->draft.path == NULL ? "the output" : output->draft.path, strerror(errno));
     state_free(state);
     return code;
 }

@@ -12,7 +12,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "proto/os/replace_file.h"
+#include "proto/os/draft_file.h"
 #include "replica/backup/backup.h"
 
 #define SERIES_NAME  "pactfs-+([0-9])T+([0-9]).+([0-9])Z.backup"
@@ -129,7 +129,7 @@ int series_write_metrics(const char *path, bool has_succeeded)
     char *text = mem_format("# HELP " LAST_SUCCESS " When the last backup was verified.\n# TYPE " LAST_SUCCESS
                             " gauge\n" LAST_SUCCESS " %lld\n",
                             has_succeeded ? (long long)time(NULL) : 0);
-    const int error = replace_file(path, text, 0644);
+    const int error = draft_file_write(path, text, 0644, DRAFT_REPLACES);
     free(text);
     return error == 0 ? EXIT_DONE : fail("%s: %s", path, strerror(error));
 }

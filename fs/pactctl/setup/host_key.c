@@ -5,7 +5,7 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
-#include "proto/os/replace_file.h"
+#include "proto/os/draft_file.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
 
@@ -182,7 +182,7 @@ static int prepare_key(struct host_key *key, const uint8_t replicas_key[LINK_KEY
     if (key->state == HOST_KEY_INSTALLED)
         return EXIT_DONE;
     char *path = pending_path(key);
-    const int error = replace_file(path, key->content, 0600);
+    const int error = draft_file_write(path, key->content, 0600, DRAFT_REPLACES);
     const int code = error == 0 ? EXIT_DONE : fail("%s: %s", path, strerror(error));
     free(path);
     return code;

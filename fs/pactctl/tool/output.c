@@ -6,52 +6,37 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/write_behind.h"
-#include "proto/base/memory.h"
-#include "proto/os/replace_file.h"
 
 enum { PRIVATE_MODE = 0600 };
 
-static void output_forget(struct output *output)
+static int explain_output_error(const char *name, int error)
 {
-    free(output->path);
-    free(output->partial);
-    *output = (struct output){0};
+    return fail("%s: %s", name,
+                error == ENOENT   ? "its directory does not exist"
+                : error == EBUSY  ? "another process is writing it"
+                : error == EEXIST ? "another process has written it meanwhile"
+                                  : strerror(error));
 }
 
-static bool is_same_file(int fd, const char *path)
+static ino_t inode_at(const char *path)
 {
-    struct stat opened, named;
-    return fstat(fd, &opened) == 0 && lstat(path, &named) == 0 && opened.st_dev == named.st_dev &&
-           opened.st_ino == named.st_ino;
+    struct stat there;
+    return lstat(path, &there) == 0 ? there.st_ino : 0;
 }
 
-/* Opens PATH.partial, and overwrites what a killed process has left there. The previous holder of the lock may have
- * renamed the file since our open, so the name is checked again. */
-static int open_partial(struct output *output)
+static int open_draft(struct output *output, const char *path)
 {
-    int fd = open(output->partial, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, PRIVATE_MODE);
-    if (fd < 0 && errno == ENOENT)
-        return fail("%s: its directory does not exist", output->path);
-    if (fd < 0)
-        return fail("%s: %s", output->partial, strerror(errno));
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_same_file(fd, output->partial)) {
-        close(fd);
-        return fail("%s: another process is writing it", output->partial);
-    }
-    if (ftruncate(fd, 0) == 0 && fchmod(fd, PRIVATE_MODE) == 0) {
-        output->file = write_behind_open(fd);
-        output->fd = fd;
-        return EXIT_DONE;
-    }
-    int code = fail("%s: %s", output->partial, strerror(errno));
-    close(fd);
-    return code;
+    const int error = draft_file_open(&output->draft, path, PRIVATE_MODE);
+    if (error != 0)
+        return explain_output_error(path, error);
+    output->replaced = inode_at(path);
+    output->file = write_behind_open(fcntl(output->draft.fd, F_DUPFD_CLOEXEC, 0));
+    return EXIT_DONE;
 }
 
 static int open_in_place(struct output *output, const char *name)
@@ -72,40 +57,39 @@ int output_open(struct output *output, const char *name)
     bool exists = stat(name, &there) == 0;
     if (exists && !S_ISREG(there.st_mode))
         return open_in_place(output, name);
-    output->path = exists ? realpath(name, NULL) : strdup(name); /* For a symlink, its target is replaced. */
-    if (output->path == NULL)
-        return fail("%s: %s", name, strerror(errno));
-    output->partial = mem_format("%s.partial", output->path);
-    int code = open_partial(output);
-    if (code != EXIT_DONE)
-        output_forget(output);
+    char *path = exists ? realpath(name, NULL) : strdup(name); /* For a symlink, its target is replaced. */
+    const int code = path != NULL ? open_draft(output, path) : fail("%s: %s", name, strerror(errno));
+    free(path);
     return code;
+}
+
+/* A slow backup must not replace a newer one. */
+static int publish_output(struct output *output)
+{
+    const ino_t there = inode_at(output->draft.path);
+    if (there != 0 && there != output->replaced)
+        return EEXIST;
+    return draft_file_publish(&output->draft, there != 0 ? DRAFT_REPLACES : DRAFT_CREATES);
 }
 
 int output_keep(struct output *output)
 {
-    const char *name = output->path == NULL ? "the output" : output->path;
+    const char *path = output->draft.path;
     bool is_kept = fflush(output->file) == 0 && !ferror(output->file);
-    if (is_kept && output->path != NULL) {
-        errno = replace_with(output->fd, AT_FDCWD, output->partial, output->path);
+    if (is_kept && path != NULL) {
+        errno = publish_output(output);
         is_kept = errno == 0;
     }
-    if (!is_kept) {
-        int code = fail("%s: %s", name, strerror(errno));
-        output_drop(output);
-        return code;
-    }
-    if (output->file != stdout)
-        fclose(output->file);
-    output_forget(output);
-    return EXIT_DONE;
+    const int code = is_kept ? EXIT_DONE : explain_output_error(path != NULL ? path : "the output", errno);
+    output_drop(output);
+    return code;
 }
 
 void output_drop(struct output *output)
 {
-    if (output->partial != NULL) /* After the close, the name could belong to another process. */
-        unlink(output->partial);
     if (output->file != stdout)
         fclose(output->file);
-    output_forget(output);
+    if (output->draft.path != NULL)
+        draft_file_close(&output->draft);
+    *output = (struct output){0};
 }

@@ -4,11 +4,12 @@
 
 #include <stdio.h>
 
+#include "proto/os/draft_file.h"
+
 struct output {
-    FILE *file; /* The caller writes to this stream. */
-    /* The final path, and the temporary PATH.partial. Both are NULL if the output is written in place. */
-    char *path, *partial;
-    int fd; /* The descriptor of `partial`, which `file` owns. */
+    FILE *file;              /* The caller writes to this stream. */
+    struct draft_file draft; /* Its path is NULL if the output is written in place. */
+    ino_t replaced;          /* The file that had the name at the start, or 0. No other file is replaced. */
 };
 
 /* Opens an output. "-" is standard output, which must not be a terminal. A pipe or a device is written in place. Any

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "proto/base/text.h"
+#include "proto/os/draft_file.h"
 
 static const char replica_title[] = "pactfs replica key 1";
 static const char mount_title[] = "pactfs mount key 1";
@@ -146,17 +147,8 @@ bool keys_have(const struct link_keys *keys, uint64_t static_name)
 
 static int write_file(const char *path, const char *content, char *text, size_t text_len)
 {
-    const size_t len = strlen(content);
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return fail_errno(path, text, text_len);
-    int err = ERR_OK;
-    if (write(fd, content, len) != (ssize_t)len || fchmod(fd, 0600) != 0 || fsync(fd) != 0)
-        err = fail_errno(path, text, text_len);
-    close(fd);
-    if (err != ERR_OK)
-        unlink(path);
-    return err;
+    errno = draft_file_write(path, content, 0600, DRAFT_CREATES);
+    return errno == 0 ? ERR_OK : fail_errno(path, text, text_len);
 }
 
 /* `older`: the seed of the key before, in hex and with its line's end; or empty. */

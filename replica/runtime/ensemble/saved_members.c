@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "proto/base/memory.h"
+#include "proto/os/draft_file.h"
 #include "proto/os/replace_file.h"
 #include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members_internal.h"
@@ -108,7 +109,7 @@ static void on_write(uv_work_t *work)
     const char *directory = dirname(copy);
     saved->error = mkdir(directory, 0755) == 0 ? sync_name(AT_FDCWD, directory) : errno;
     if (saved->error == 0 || saved->error == EEXIST)
-        saved->error = replace_file(saved->path, saved->pending, 0644);
+        saved->error = draft_file_write(saved->path, saved->pending, 0644, DRAFT_REPLACES);
     free(copy);
 }
 

@@ -129,6 +129,14 @@ start_writer || fail "the writer does not start"
 writer_goes_on "at first"
 [[ ! ${PACT_SOAK:-} ]] || lose_power
 
+on 5 systemctl restart pactfs 2>/dev/null
+check "the other unit for /mnt/pact stacks no second mount" test "$(on 5 grep -c ' /mnt/pact ' /proc/self/mounts)" = 1
+check "the first mount still serves" on 5 sync /mnt/pact/app
+on 5 systemctl reset-failed pactfs
+on 5 systemctl start plocate-updatedb
+check "updatedb lists the host's files" on 5 plocate /etc/pactfs/servers
+check "updatedb leaves the mount out" not on 5 plocate /mnt/pact/app
+
 stage "a host is revoked"
 revoke=$(manual '^pactctl host revoke')
 # shellcheck disable=SC2029 # The command comes from the manual on this side.

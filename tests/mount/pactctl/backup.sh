@@ -42,14 +42,19 @@ check "and leaves the last one as it was" is_untouched
 for pid in "${REPLICA_PIDS[@]}"; do freeze "$pid"; done
 "$PACT_BIN/pactctl" -s "$SERVERS" --key "$KEYS/mount.key" backup "$backup" &
 killed=$!
-eventually test -e "$backup.partial" || fail "it does not begin"
-check "two do not write one file" refused 'another process' 1 "$backup"
-kill -9 "$killed"
-wait "$killed" 2>/dev/null
-for pid in "${REPLICA_PIDS[@]}"; do kill -CONT "$pid"; done
+has_draft() { find "/proc/$1/fd" -lname "$WORK/#*" -o -lname "$backup.partial" | grep .; }
+eventually has_draft "$killed" || fail "it does not begin"
+kill_hard "$killed"
 check "a killed one leaves the last one as it was" test "$(sha256sum <"$backup")" = "$before"
-check "and nothing that passes for a backup" refused 'the rest is missing' 1 --check "$backup.partial"
-check "the next one replaces both" eventually ctl backup "$backup"
+"$PACT_BIN/pactctl" -s "$SERVERS" --key "$KEYS/mount.key" backup "$backup" 2>"$WORK/slow" &
+slow=$!
+eventually has_draft "$slow" || fail "it does not begin"
+echo newer >"$WORK/newer" && mv "$WORK/newer" "$backup"
+for pid in "${REPLICA_PIDS[@]}"; do kill -CONT "$pid"; done
+check "a slow one does not replace a newer file" not wait "$slow"
+check "and says so" grep 'another process has written it' "$WORK/slow"
+cp "$WORK/half" "$backup.partial"
+check "the next one replaces the file" eventually ctl backup "$backup"
 check "with what is there now" test "$(fact "$backup" znodes)" = 4
 check "and nothing is left over" test ! -e "$backup.partial"
 
