@@ -94,7 +94,7 @@ pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+find_library(HTTP_PARSER http_parser REQUIRED) # It has no file for pkg-config.
 pkg_check_modules(DECOMPRESS REQUIRED IMPORTED_TARGET liblzma>=5.4 libzstd liblz4)
 find_package(BZip2 REQUIRED) # It has no file for pkg-config.
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
@@ -171,9 +171,9 @@ pact_library(pact_runtime_history replica/runtime/history pact_runtime_core pact
 pact_library(pact_runtime_leader replica/runtime/leader pact_runtime_history)
 pact_library(pact_runtime_zookeeper replica/runtime/zookeeper pact_runtime_leader pact_zk_port)
 pact_library(pact_runtime_mounts replica/runtime/mounts pact_runtime_zookeeper)
-pact_library(pact_runtime_http replica/runtime/http pact_runtime_zookeeper PkgConfig::MICROHTTPD)
+pact_library(pact_runtime_http replica/runtime/http pact_runtime_zookeeper ${HTTP_PARSER})
 pact_library(pact_runtime_ensemble replica/runtime/ensemble pact_runtime_mounts)
-pact_library(pact_replica replica/runtime pact_runtime_ensemble pact_runtime_http)
+pact_library(pact_replica replica/runtime pact_runtime_ensemble)
 
 pact_library(pact_learner fs/client/learner pact_view)
 pact_library(pact_client_text fs/client/text pact_load pact_os PkgConfig::SODIUM)
@@ -213,13 +213,13 @@ function(pact_program name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c)
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARGN})
+  # Each library that a program loads adds to the time of its start.
+  target_link_options(${name} PRIVATE LINKER:--as-needed)
 endfunction()
 
-pact_program(pactd replica/pactd pact_zk_sasl pact_replica)
+pact_program(pactd replica/pactd pact_zk_sasl pact_runtime_http pact_replica)
 pact_program(pactfs fs/pactfs pact_mount pact_replica)
 pact_program(pactctl fs/pactctl pact_plan pact_setup pact_commands pact_archive)
-# Each library that pactctl loads adds to the time of every command.
-target_link_options(pactctl PRIVATE LINKER:--as-needed)
 if(whole_program)
   target_link_options(pactctl PRIVATE -fno-lto)
 endif()

@@ -47,7 +47,7 @@ file(GLOB unit_sources CONFIGURE_DEPENDS unit/test_*.c)
 foreach(source ${unit_sources})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
-  target_link_libraries(${name} PRIVATE pact_test_support pact_mount pact_client pact_replica pact_store pact_net pact_zk
+  target_link_libraries(${name} PRIVATE pact_test_support pact_mount pact_client pact_runtime_http pact_replica pact_store pact_net pact_zk
                                         pact_state PkgConfig::CMOCKA)
   add_test(NAME unit.${name} COMMAND ${name})
   file(STRINGS ${source} threaded REGEX "pthread_create|client_open|replica_run|embedded_start|ghosts_start|locks_new|support/(host|client_notes)[.]h")
@@ -149,7 +149,7 @@ file(GLOB pactd_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/pactd/*.
 add_executable(pactd_planted mount/zookeeper/planted/plant.c ${pactd_sources} ${PROJECT_SOURCE_DIR}/replica/state/apply/apply_session.c
                              ${PROJECT_SOURCE_DIR}/replica/zk/queue.c ${PROJECT_SOURCE_DIR}/replica/zk/reply.c)
 target_compile_definitions(pactd_planted PRIVATE PACT_PLANT)
-target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_replica)
+target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_runtime_http pact_replica)
 
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
@@ -157,7 +157,7 @@ include(mount/labels.cmake)
 set(if_mountable ${CMAKE_CURRENT_SOURCE_DIR}/mount/support/if_mountable)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
-  list(FILTER mount_scripts EXCLUDE REGEX "/debian_kernel[.]sh$") # it is slow enough without
+  list(FILTER mount_scripts EXCLUDE REGEX "/(debian_kernel|oldest_kernel.*|archive(_.*)?)[.]sh$") # they are slow enough without
 endif()
 # add_script_test(FIRST-LABEL NAME SCRIPT [VARIABLE=VALUE...]): a script gets further labels from mount/labels.cmake, from its
 # lines "# Label: NAME", and from its timed checks.

@@ -226,6 +226,10 @@
 #define LIMIT_TAR_LZMA_BYTES   (1600u * MIB) /* to decode xz, lzma or lzip; xz writes dictionaries of up to 1.5 GiB */
 #define LIMIT_TAR_MAP_NUMBERS  16384u        /* offsets and lengths of one sparse file */
 
+/* The port for monitoring. */
+#define LIMIT_HTTP_CONNECTIONS 64u    /* Further connections wait. */
+#define LIMIT_HTTP_WAIT_MS     10000u /* for a request to arrive, and for its answer to leave */
+
 /* The log. */
 #define LOG_SEGMENT_BYTES          (8u * MIB)
 #define LOG_SECTOR_BYTES           512u

@@ -15,7 +15,7 @@
 
 enum { NAMING_ATTEMPTS = 200, NAMING_PAUSE_MS = 10 };
 
-static bool has_name(int fd, const char *path)
+static bool is_open_as(int fd, const char *path)
 {
     struct stat opened, named;
     return fstat(fd, &opened) == 0 && lstat(path, &named) == 0 && opened.st_dev == named.st_dev &&
@@ -25,7 +25,7 @@ static bool has_name(int fd, const char *path)
 /* The previous holder of the lock may have renamed or removed the file, so the name is checked afterwards. */
 static bool lock_named(int fd, const char *path)
 {
-    return (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) && has_name(fd, path);
+    return (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) && is_open_as(fd, path);
 }
 
 static bool remove_abandoned(const char *partial)
@@ -88,7 +88,7 @@ int draft_file_open(struct draft_file *draft, const char *path, mode_t mode)
 static int name_draft(struct draft_file *draft, enum draft_naming naming)
 {
     struct stat there;
-    if (!has_name(draft->fd, draft->partial)) {
+    if (!is_open_as(draft->fd, draft->partial)) {
         int error = link_draft(draft, draft->path);
         if (error != EEXIST || naming == DRAFT_CREATES)
             return error;
@@ -123,7 +123,7 @@ int draft_file_write(const char *path, const char *content, mode_t mode, enum dr
 
 void draft_file_close(struct draft_file *draft)
 {
-    if (has_name(draft->fd, draft->partial)) /* After the close, the name could belong to another process. */
+    if (is_open_as(draft->fd, draft->partial)) /* After the close, the name could belong to another process. */
         unlink(draft->partial);
     if (draft->fd >= 0)
         close(draft->fd);

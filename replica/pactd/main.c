@@ -16,6 +16,7 @@
 #include "replica/backup/restored.h"
 #include "replica/pactd/listen.h"
 #include "replica/pactd/owner.h"
+#include "replica/runtime/http/http.h"
 #include "replica/runtime/replica.h"
 
 static struct replica *volatile serving;
@@ -136,6 +137,7 @@ static struct replica_options to_replica_options(const struct options *options, 
                       .timeout_max_ms = options->zookeeper_max_ms},
         .http = *options->http ? options->http : NULL,
         .http_locks = options->http_locks,
+        .open_http = http_open,
         .watches_memory = true,
         .log_level = options->log_level};
 }

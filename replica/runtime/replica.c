@@ -29,7 +29,6 @@
 #include "replica/runtime/history/checkpoint.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
-#include "replica/runtime/http/http.h"
 #include "replica/runtime/leader/due.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
@@ -212,7 +211,7 @@ static int open_ports(struct replica *replica, const struct replica_options *opt
         code = peers_open(replica, text, text_len);
     if (code == ERR_OK)
         code = zk_open(replica, &options->zookeeper, text, text_len);
-    return code == ERR_OK ? http_open(replica, options->http, options->http_locks, text, text_len) : code;
+    return code == ERR_OK && options->http ? options->open_http(replica, options, text, text_len) : code;
 }
 
 /* Returns "1=HOST:PEERPORT:CLIENTPORT,…", which members compare to detect different lists. The caller frees it. */
@@ -390,7 +389,8 @@ static void stop_polling(struct replica *replica)
 static void hang_up(struct replica *replica)
 {
     stop_polling(replica);
-    http_close(replica);
+    if (replica->http)
+        replica->close_http(replica);
     zk_close(replica);
     views_take_leave(replica);
     port_close(replica->mounts.port);

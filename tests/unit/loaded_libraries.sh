@@ -1,11 +1,11 @@
 #!/bin/bash
 # pactctl loads none of a replica's libraries, because they take longer to load than most commands take to run. No program loads
-# libarchive, whose dependencies are larger than the rest of the package.
+# libarchive, whose dependencies are larger than the rest of the package, or a second TLS library.
 # Usage: loaded_libraries.sh BUILD-DIRECTORY
 set -euo pipefail
 build=${1:?usage: loaded_libraries.sh BUILD-DIRECTORY}
 
-loaded() { LC_ALL=C readelf --wide --dynamic "$build/$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; } # PROGRAM
+loaded() { ldd "$build/$1" | awk '{ print $1 }'; } # PROGRAM
 
 refuse() { # PROGRAM PATTERN
     local libraries
@@ -14,7 +14,7 @@ refuse() { # PROGRAM PATTERN
     ! grep -E "^lib($2)[.]" <<<"$libraries" || { echo "FAIL: $1 loads the libraries above"; exit 1; }
 }
 
-refuse pactctl 'archive|crypto|ssl|uv|microhttpd|sasl2|fuse3'
-refuse pactd archive
-refuse pactfs archive
+refuse pactctl 'archive|crypto|ssl|uv|http_parser|sasl2|fuse3'
+refuse pactd 'archive|gnutls|fuse3'
+refuse pactfs 'archive|gnutls|http_parser|sasl2|krb5'
 echo "loaded libraries: no program loads one that it should not"

@@ -10,6 +10,8 @@ struct replica_member {
     const char *peer_address; /* the address for the other replicas */
 };
 
+struct replica;
+
 /* The port for ZooKeeper's clients. */
 struct replica_zookeeper {
     const char *address;            /* the address to bind: HOST:PORT (port 0: any); NULL: none */
@@ -50,8 +52,10 @@ struct replica_options {
     struct link_keys keys;
     const char *key_file; /* the file of `keys`, which is reloaded when it changes (key_file.h); NULL: none */
     struct replica_zookeeper zookeeper;
-    const char *http;      /* HOST:PORT for monitoring; NULL: none */
-    bool http_locks;       /* The status page shows locks and their holders. */
+    const char *http; /* HOST:PORT for monitoring; NULL: none */
+    bool http_locks;  /* The status page shows locks and their holders. */
+    /* Opens the port `http`. Only a program that sets this field links the HTTP server. */
+    int (*open_http)(struct replica *replica, const struct replica_options *options, char *text, size_t text_len);
     const char *log_level; /* error, warn, info or debug; NULL keeps the process's level */
     /* This many entries since the last snapshot call for a new one; 0: see snapshot_due.h. */
     uint64_t snapshot_every_entries;

@@ -376,7 +376,8 @@ struct replica {
     uint64_t elections;      /* how often it has begun to serve */
     struct histogram writes, syncs, applies;
     struct slow slow_writes, slow_syncs;
-    struct http *http;  /* NULL: no port for monitoring */
+    struct http *http;                           /* NULL: no port for monitoring */
+    void (*close_http)(struct replica *replica); /* The loop must run once more afterwards. */
     uint64_t denied;    /* the number of requests and links that principals or ACL lists did not allow */
     uint64_t denied_ms; /* when a denial was last reported */
     int failure;        /* what replica_run returns */

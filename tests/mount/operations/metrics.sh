@@ -40,7 +40,20 @@ if installed promtool; then
 fi
 check "the status page is served" grep -q '<h1>Replica 1</h1>' <(get /)
 
+check "a query is ignored" test "$(status "/health?$(printf %05000d 0)")" == 200
+exchange() { # PART...: sends the parts on one connection, and prints the statuses and the bodies
+    local part
+    for part; do printf %b "$part" >&3; done
+    timeout 60 cat <&3 | sed -nE 's/^HTTP.1.1 ([0-9]+).*/\1/p; /^ok$/p' | xargs
+} 3<>"/dev/tcp/127.0.0.1/$http"
+check "HTTP/1.0 gets one answer" test "$(exchange 'GET /hea' 'lth HTTP/1.0\n' '\n')" == '200 ok'
+check "pipelined requests are answered in order, and HEAD without a body" test '200 405 404 200 ok' == "$(exchange \
+    'HEAD /health HTTP/1.1\r\n\r\nPUT / HTTP/1.1\r\nContent-Length: 3\r\n\r\nabcGET /x HTTP/1.1\r\n\r\n' \
+    'GET /ready HTTP/1.1\r\nConnection: close\r\n\r\n')"
+check "an offer of HTTP/2 is ignored" test "$(status /health --http2)" == 200
+
 echo "# what is refused"
+check "a malformed request gets 400" test "$(exchange 'GET / HTTP/x')" == 400
 check "an unknown path gets 404" test "$(status /etc/passwd)" == 404
 check "a POST gets 405" test "$(status / -d x)" == 405
 check "the port survives a request that is not HTTP" eval '

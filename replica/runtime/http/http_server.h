@@ -1,0 +1,28 @@
+/* http_server.h - answers GET and HEAD in a libuv loop. The library http-parser reads the requests. Debian's embeddable
+ * HTTP servers need a second TLS library or an event loop of their own. */
+#ifndef PACT_HTTP_SERVER_H
+#define PACT_HTTP_SERVER_H
+
+#include <http_parser.h>
+#include <stdio.h>
+#include <uv.h>
+
+struct http_answer {
+    enum http_status status;
+    const char *type; /* The value of Content-Type, a constant. */
+};
+
+/* Prints the body for a path, which has no query. */
+typedef struct http_answer (*http_handler)(void *arg, const char *path, FILE *body);
+
+struct http_server;
+
+/* Returns 0 or an errno. The server must be closed in either case. */
+int http_server_open(uv_loop_t *loop, const struct sockaddr *at, http_handler handler, void *arg,
+                     struct http_server **opened);
+/* The handler is not called again. The loop must run once more, to free the server. */
+void http_server_close(struct http_server *server);
+
+#define HTTP_PLAIN_TEXT "text/plain; charset=utf-8"
+
+#endif
