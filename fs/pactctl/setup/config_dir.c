@@ -128,6 +128,8 @@ int config_dir_open(struct config_dir *dir, const char *path)
         return fail_errno(dir->path);
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         close(fd);
+        free(dir->created); /* The other process uses the new directory, so it must stay. */
+        dir->created = NULL;
         return fail("%s: another pactctl init or join is running, or a leave or a restore", dir->path);
     }
     dir->fd = fd;
