@@ -12,6 +12,7 @@
 
 #include "fs/client/server_file.h"
 #include "fs/mount/base/handover.h"
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
 #include "proto/os/descriptors.h"
@@ -104,7 +105,7 @@ static void go_on_waiting(void *arg)
 }
 
 /* False: nobody waits for the mount any more. */
-static bool say_answers(const struct options *options, bool again)
+static bool say_answers(const struct options *options, const struct mount *mount, bool again)
 {
     if (again)
         log_at(LOG_NOTICE, "a new worker goes on with the mount at %s", options->mount.mountpoint);
@@ -112,6 +113,9 @@ static bool say_answers(const struct options *options, bool again)
         log_at(LOG_INFO, "the mount answers at %s", options->mount.mountpoint);
     if (!options->foreground && !again && !waits)
         leave_terminal();
+    const struct kernel_lacks lacks = kernel_lacks(mount);
+    if (*lacks.names && !again)
+        log_at(LOG_INFO, "this kernel lacks:%s; see KERNELS in pactfs-semantics(7)", lacks.names);
     return say(SAY_ANSWERS);
 }
 
@@ -171,7 +175,7 @@ int work(struct options *options, int control)
         code = mount_start(&options->mount, &mount, text, sizeof text);
     if (code != ERR_OK)
         log_at(LOG_ERR, "%s", *text ? text : error_text(code));
-    if (code == ERR_OK && say_answers(options, again))
+    if (code == ERR_OK && say_answers(options, mount, again))
         wait_for_end();
     int failed = atomic_load(&failure);
     if (failed)

@@ -2,11 +2,11 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/uio.h>
 #include <uthash.h>
 
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_nodeid.h"
@@ -17,7 +17,6 @@
 #include "replica/view/view_read.h"
 
 enum {
-    NOTIFY_PRUNE = 9, /* Linux 6.18; libfuse 3.14 does not know it */
     PRUNED_AT_ONCE = 4096,
     DOUBT_MS = 60000, /* The kernel is assumed to have processed a reply after this long. */
 };
@@ -131,16 +130,7 @@ void unused_changed(struct mount *mount, const struct changes *changes)
 
 static void prune(struct mount *mount, struct ids *ids)
 {
-    struct {
-        uint32_t len;
-        int32_t code;
-        uint64_t unique;
-        uint32_t count, padding;
-        uint64_t spare;
-    } head = {.code = NOTIFY_PRUNE, .count = (uint32_t)ids->count};
-    struct iovec parts[] = {{&head, sizeof head}, {ids->list, ids->count * sizeof *ids->list}};
-    head.len = (uint32_t)(parts[0].iov_len + parts[1].iov_len);
-    if (ids->count && writev(fuse_session_fd(mount->session), parts, 2) < 0 && errno == EINVAL)
+    if (ids->count && !kernel_prune(mount, ids->list, ids->count))
         mount->unused->cannot_prune = true;
     ids->count = 0;
 }

@@ -11,6 +11,7 @@
 
 #include "fs/client/text/status_text.h"
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/base/token.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/calls.h"
@@ -145,6 +146,9 @@ static void say_session(struct mount *mount, struct text *text)
         say(text, "cache_age_ms %" PRId64 "\n", age_ms);
     say_holders(mount, text);
     say_events(mount, text);
+    const struct kernel_lacks lacks = kernel_lacks(mount);
+    if (*lacks.names)
+        say(text, "kernel_lacks%s\n", lacks.names);
 }
 
 /* Prints what the mount itself knows. */

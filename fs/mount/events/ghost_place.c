@@ -26,15 +26,21 @@ static bool is_of_device(int fd, dev_t device)
            makedev(stat.stx_dev_major, stat.stx_dev_minor) == device;
 }
 
+static bool has_mount_setattr(void)
+{
+    return mount_setattr(-1, "", 0, NULL, 0) == 0 || errno != ENOSYS;
+}
+
+/* The clone is private, or what others mount inside the mount would appear in it too. It is made writable because the
+ * mount may be read-only. Before Linux 5.12 the clone has the original's attributes, which clone_in_child sets. */
 static int clone_mount(const char *mountpoint, dev_t device)
 {
-    /* The clone is private, or what others mount inside the mount would appear in it too. It is made writable because
-     * the mount may be read-only. */
     struct mount_attr private = {.attr_clr = MOUNT_ATTR_RDONLY, .propagation = MS_PRIVATE};
     int fd = open_tree(AT_FDCWD, mountpoint, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
     if (fd < 0)
         return -1;
-    if (is_of_device(fd, device) && !mount_setattr(fd, "", AT_EMPTY_PATH, &private, sizeof private))
+    if (is_of_device(fd, device) &&
+        (!has_mount_setattr() || !mount_setattr(fd, "", AT_EMPTY_PATH, &private, sizeof private)))
         return fd;
     close(fd);
     return -1;
@@ -50,6 +56,12 @@ struct cloning {
 static int clone_in_child(void *arg)
 {
     const struct cloning *cloning = arg;
+    if (!has_mount_setattr()) {
+        if (mount(NULL, cloning->mountpoint, NULL, MS_PRIVATE, NULL) != 0)
+            return 1;
+        /* A user's mount can have flags that must stay, but is writable already. */
+        (void)mount(NULL, cloning->mountpoint, NULL, MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV, NULL);
+    }
     const int fd = clone_mount(cloning->mountpoint, cloning->device);
     if (fd < 0)
         return 1;
@@ -60,7 +72,7 @@ static int clone_in_child(void *arg)
 
 /* An ordinary user may clone a mount only in a user namespace, and a process with threads cannot enter one. So a child
  * makes the clone there. The child shares our descriptors, and the clone outlives the child's namespaces. */
-static int clone_as_user(const char *mountpoint, dev_t device)
+static int clone_in_namespaces(const char *mountpoint, dev_t device, int namespaces)
 {
     enum { STACK_BYTES = 256 * 1024 };
     struct cloning cloning = {mountpoint, device, open("/", O_PATH | O_CLOEXEC)};
@@ -68,7 +80,7 @@ static int clone_as_user(const char *mountpoint, dev_t device)
     if (cloning.fd < 0)
         return -1;
     char *stack = mem_alloc(STACK_BYTES);
-    const pid_t child = clone(clone_in_child, stack + STACK_BYTES, CLONE_FILES | CLONE_NEWUSER | CLONE_NEWNS, &cloning);
+    const pid_t child = clone(clone_in_child, stack + STACK_BYTES, CLONE_FILES | namespaces, &cloning);
     while (child > 0 && waitpid(child, &status, __WALL) < 0 && errno == EINTR)
         ;
     free(stack);
@@ -80,7 +92,9 @@ static int clone_as_user(const char *mountpoint, dev_t device)
 
 int ghost_place_open(const char *mountpoint, dev_t device)
 {
-    return geteuid() == 0 ? clone_mount(mountpoint, device) : clone_as_user(mountpoint, device);
+    if (geteuid() != 0)
+        return clone_in_namespaces(mountpoint, device, CLONE_NEWUSER | CLONE_NEWNS);
+    return has_mount_setattr() ? clone_mount(mountpoint, device) : clone_in_namespaces(mountpoint, device, CLONE_NEWNS);
 }
 
 enum sight { MOUNTED, NOT_MOUNTED, UNREADABLE };

@@ -10,7 +10,7 @@
 #include <sys/types.h>
 
 /* Returns an O_PATH descriptor of the clone's root. Closing it ends the clone once no thread works there. Returns -1 if
- * cloning is not permitted (an ordinary user needs a user namespace for it), the kernel is too old, or something else
+ * cloning is not permitted (an ordinary user needs a user namespace for it), or something else
  * is at `mountpoint` because the mount lives on only in other namespaces. */
 int ghost_place_open(const char *mountpoint, dev_t device);
 

@@ -13,6 +13,7 @@
 #include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/mount/processes/link_lookup.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
@@ -296,9 +297,19 @@ bool fdtable_info(struct fdtable *table, int fd, struct fdinfo *info)
     const int file = find_info(table, fd);
     const ssize_t len = file < 0 ? 0 : pread(file, text, sizeof text - 1, 0);
     text[len > 0 ? len : 0] = 0;
-    *info = (struct fdinfo){field(text, "pos:", 10), field(text, "ino:", 10), (int64_t)field(text, "flags:", 8),
+    *info = (struct fdinfo){field(text, "pos:", 10), field(text, "\nino:", 10), (int64_t)field(text, "flags:", 8),
                             (int64_t)field(text, "mnt_id:", 10)};
     return len > 0;
+}
+
+static bool process_runs(void *table)
+{
+    return fdtable_phase(table) == PROCESS_RUNS;
+}
+
+bool fdtable_find_inode(struct fdtable *table, int fd, struct fdinfo *info)
+{
+    return info->ino || link_lookup(table->pid, fd, process_runs, table, &info->ino) != ENOENT;
 }
 
 /* No filesystem gets a request for this. Another user's FUSE mount refuses it, so EACCES does not count as a refusal
@@ -318,9 +329,15 @@ enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t dev
     const bool is_followed = follows_link && follow_link(table, fd, &target);
     if (is_followed && (target.stx_ino != ino || makedev(target.stx_dev_major, target.stx_dev_minor) != device))
         return ANSWER_NO;
-    if (!fdtable_info(table, fd, info) || (!is_followed && info->ino != ino))
+    if (!fdtable_info(table, fd, info))
         return ANSWER_NO;
-    const dev_t its = is_followed ? device : process_mount_device(table->pid, info->mount_id);
+    if (is_followed)
+        return ANSWER_YES;
+    if (!fdtable_find_inode(table, fd, info) || (info->ino && info->ino != ino))
+        return ANSWER_NO;
+    const dev_t its = process_mount_device(table->pid, info->mount_id);
+    if (!info->ino)
+        return its == device ? ANSWER_UNKNOWN : ANSWER_NO;
     return its ? answer_if(its == device) : ANSWER_UNKNOWN;
 }
 

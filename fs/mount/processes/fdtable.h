@@ -52,12 +52,15 @@ unsigned fdtable_count(struct fdtable *table);
 int fdtable_reserved(struct fdtable *table, int *lowest);
 
 struct fdinfo {
-    uint64_t position, ino;
+    uint64_t position, ino; /* Before Linux 5.14, `ino` is 0. */
     int64_t flags, mount_id;
 };
 /* Reads a descriptor's entry in /proc/PID/fdinfo. Returns false if there is no such descriptor. The kernel prints the
  * whole set of an epoll or inotify descriptor for that. */
 bool fdtable_info(struct fdtable *table, int fd, struct fdinfo *info);
+/* Fills in an inode that fdtable_info has left 0. Returns false if there is no such descriptor. The inode stays 0
+ * during an execve, and if /proc refuses the link. */
+bool fdtable_find_inode(struct fdtable *table, int fd, struct fdinfo *info);
 /* Is the descriptor open on the inode? It fills in *info unless the answer is no. Following the link avoids the cost
  * of fdtable_info and is never unknown, but the process must stay PROCESS_RUNS. */
 enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, bool follows_link,

@@ -124,8 +124,10 @@ static bool only_waits(const struct inherited *inherited, fuse_ino_t ino, pid_t 
 static bool is_locked(const struct inherited *inherited, struct fdtable *table, int fd)
 {
     struct fdinfo info;
-    if (!fdtable_info(table, fd, &info) || info.flags & O_PATH)
+    if (!fdtable_info(table, fd, &info) || info.flags & O_PATH || !fdtable_find_inode(table, fd, &info))
         return false;
+    if (!info.ino) /* An unknown file of this mount could be a locked one. */
+        return process_mount_device(fdtable_pid(table), info.mount_id) == inherited->mount->device;
     const uint64_t ino = info.ino;
     size_t at = find_file(inherited, ino);
     return at < inherited->count && inherited->list[at].ino == ino && inherited->list[at].locked &&

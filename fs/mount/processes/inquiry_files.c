@@ -216,7 +216,7 @@ enum answer inquire_stream(struct fdtables *tables, pid_t tid, int fd, uint64_t 
     if (!unseen_can_show(tid))
         return ANSWER_UNKNOWN;
     const struct reading reading = begin_reading(tables, tid);
-    if (!fdtable_info(reading.table, fd, &info) || info.ino != ino) {
+    if (!fdtable_info(reading.table, fd, &info) || (info.ino && info.ino != ino)) {
         const bool is_refused = fdtable_take_refusal(reading.table) && fdtable_phase(reading.table) != PROCESS_ENDS;
         return end_reading(reading, is_refused ? ANSWER_UNKNOWN : ANSWER_NO);
     }

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/commit/announce.h"
@@ -29,12 +30,6 @@
 #include "fs/mount/session/root_mount.h"
 #include "fs/mount/session/start.h"
 #include "proto/os/mountinfo.h"
-
-enum {
-    /* libfuse 3.14 knows only the first 32 flags. An older kernel ignores these two. */
-    DIRECT_IO_ALLOW_MMAP_IN_FLAGS2 = 1u << (36 - 32), /* mappings of FOPEN_DIRECT_IO files (Linux 6.6) */
-    REQUEST_TIMEOUT_IN_FLAGS2 = 1u << (42 - 32),      /* (Linux 6.15) */
-};
 
 static void on_init(void *arg, struct fuse_conn_info *conn)
 {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/unnamed.h"
@@ -19,9 +20,8 @@
 
 /* Linux 6.1 added this request; libfuse 3.14 does not know it. */
 enum { REQUEST_TMPFILE = 51 };
-/* Linux 6.9 added these; Debian 12's headers are older. */
-enum { NOTIFY_RESEND = 7, HAS_RESEND_IN_FLAGS2 = 1u << (39 - 32) };
-enum { HAS_EXPIRE_ONLY_IN_FLAGS2 = 1u << (35 - 32) }; /* Linux 6.5 */
+/* Linux 6.9 added this notification; Debian 12's headers are older. */
+enum { NOTIFY_RESEND = 7 };
 
 /* --- receiving --- */
 

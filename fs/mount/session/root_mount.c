@@ -6,12 +6,8 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/session/start.h"
-
-/* Linux 6.5 added this flag; Debian 12's headers are older. */
-#ifndef MOVE_MOUNT_BENEATH
-#define MOVE_MOUNT_BENEATH 0x200
-#endif
 
 /* Sets an option to a value, or sets a flag if value is NULL. */
 static bool set_option(int context, const char *name, const char *value)
@@ -69,7 +65,7 @@ static int mount_nowhere(const struct mount_options *options, int device)
 static bool replace_mount(int dead, int mount)
 {
     char path[32];
-    if (move_mount(mount, "", dead, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH | MOVE_MOUNT_BENEATH))
+    if (move_mount(mount, "", dead, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH | MOVE_BENEATH))
         return false;
     snprintf(path, sizeof path, "/proc/self/fd/%d", dead);
     umount2(path, MNT_DETACH);

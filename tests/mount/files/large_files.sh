@@ -34,7 +34,7 @@ rm "$a/team/largest"
 echo "# writing and reading"
 check "writes, appends, holes and truncations give what they give on a local disk" on edits
 check "stores through a mapping reach a mapping on another host" on mapped
-check "a file without a name is published whole" on unnamed
+! needs tmpfile || check "a file without a name is published whole" on unnamed
 check "another host reads the old or the new version of a file that is rewritten" on whole in_place
 check "another host reads the old or the new version of a file that is replaced" on whole by_rename
 check "SQLite's write-ahead log grows beyond 1 MiB" on write_ahead_log

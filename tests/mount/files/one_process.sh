@@ -10,6 +10,7 @@
 . "$(dirname "$0")/fsx/fsx.common"
 
 needs shared_mappings || export WITHOUT="${WITHOUT:-} mmap"
+needs tmpfile || export WITHOUT="${WITHOUT:-} tmpfile"
 mount_tmpfs
 start_pactd
 start_mount "$WORK/there" -o "$PATIENT"

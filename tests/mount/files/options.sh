@@ -96,14 +96,16 @@ check "it runs" runs "$SERVERS" "$mnt"
 check "what mount shows" grep -q "^$SERVERS $mnt fuse.pactfs rw,nosuid,nodev," /proc/mounts
 check "umount" umount "$mnt"
 check "ends it" eventually not runs "$SERVERS" "$mnt"
+export FLAG=nosymfollow
+needs nosymfollow || FLAG=noatime
 # mount(8) looks for programs where the system has them: in a namespace of its own, so do we.
 cat >"$WORK/as-mount" <<'END'
 mount -t tmpfs none /usr/local/bin && ln -s "$PACT_BIN/pactfs" /usr/local/bin/ || exit 1
 mount -t fuse.pactfs -o "$3,op_timeout=5s" "$1,127.0.0.1:9" "$2" || exit 1
-grep -q "^$1,127.0.0.1:9 $2 fuse.pactfs rw,nosuid,nodev,noexec,.*nosymfollow" /proc/mounts || { cat /proc/mounts; exit 1; }
+grep -q "^$1,127.0.0.1:9 $2 fuse.pactfs rw,nosuid,nodev,noexec,.*$FLAG" /proc/mounts || { cat /proc/mounts; exit 1; }
 test -d "$2/there" && umount "$2"
 END
-for_mount=defaults,noauto,user,_netdev,nofail,x-systemd.automount,X-mount.mkdir,noexec,nosymfollow
+for_mount=defaults,noauto,user,_netdev,nofail,x-systemd.automount,X-mount.mkdir,noexec,$FLAG
 check "mount -t fuse.pactfs, with a list of servers" unshare -m bash "$WORK/as-mount" "$SERVERS" "$mnt" "$for_mount"
 if [[ ! -e /sys/fs/selinux/enforce ]]; then
     labels='context="system_u:object_r:tmp_t:s0:c1,c2",rootcontext=system_u:object_r:tmp_t:s0'
@@ -127,11 +129,11 @@ start_mount "$mnt"
 check "the sessions were closed at once" test -z "$(find "$mnt" -name 'of-*')"
 kill_hard "$(mount_pid "$mnt")"
 check "a killed one leaves a dead mount" not ls "$mnt"
-start_mount "$mnt" -o nosymfollow,noexec
-check "which is mounted over, with its own options" grep -q " $mnt .*noexec.*nosymfollow" /proc/mounts
+start_mount "$mnt" -o "$FLAG,noexec"
+check "which is mounted over, with its own options" grep -q " $mnt .*noexec.*$FLAG" /proc/mounts
 check "and goes on" test -d "$mnt/there"
 ln -s there "$mnt/link"
-check "with nosymfollow a symlink can be read, and leads nowhere" eval '[[ $(readlink "$mnt/link") == there ]] && ! ls "$mnt/link/"'
+[[ $FLAG != nosymfollow ]] || check "with nosymfollow a symlink can be read, and leads nowhere" eval '[[ $(readlink "$mnt/link") == there ]] && ! ls "$mnt/link/"'
 check "and not kept" test "$(grep -c " $mnt " /proc/mounts)" == 1
 umount -l "$mnt"
 ended "$(mount_pid "$mnt")" "after umount -l the mount"
@@ -143,9 +145,9 @@ mount --bind "$WORK/shared" "$WORK/shared" && mount --make-shared "$WORK/shared"
 coproc SERVICE { exec unshare -m --propagation slave sh -c 'echo ready; exec cat'; }
 service=$SERVICE_PID
 read -ru "${SERVICE[0]}" || fail "no second namespace"
-start_mount "$WORK/shared/mnt" -o ro,nosymfollow,noexec
+start_mount "$WORK/shared/mnt" -o "ro,$FLAG,noexec"
 check "a copy that has propagated has all flags" \
-    grep -q " $WORK/shared/mnt ro,nosuid,nodev,noexec,.*nosymfollow " "/proc/$service/mountinfo"
+    grep -q " $WORK/shared/mnt ro,nosuid,nodev,noexec,.*$FLAG " "/proc/$service/mountinfo"
 kill_hard "$service"
 stop_mount "$WORK/shared/mnt"
 umount "$WORK/shared"

@@ -16,6 +16,7 @@ mkdir "$WORK/tmpfs/cases"
 mapfile -t groups < <("$PACT_TESTS/posix" --list)
 setfattr -n user.x -v x "$WORK/tmpfs" 2>/dev/null || mapfile -t groups < <(printf '%s\n' "${groups[@]}" | grep -v '^xattr')
 needs shared_mappings || mapfile -t groups < <(printf '%s\n' "${groups[@]}" | grep -vxE 'mmap-(read|write)')
+needs tmpfile || mapfile -t groups < <(printf '%s\n' "${groups[@]}" | grep -vx tmpfile)
 
 # cases WHERE: a line each; the names in between are part of them
 cases() { timeout 600 "$PACT_TESTS/posix" "$WORK/$1/cases" "${groups[@]}" >"$WORK/$1.out" 2>&1 </dev/null; }

@@ -39,8 +39,7 @@ def there(to):
         return file.read()
 '"$2" "$a" "$b"
 }
-python3 -c 'import os, sys; os.open(sys.argv[1], os.O_TMPFILE | os.O_RDWR)' "$a/d" 2>"$WORK/said" ||
-    { grep -q 'not supported' "$WORK/said" && skip "this kernel does not pass O_TMPFILE on (Linux 6.1 does)"; }
+needs tmpfile || skip
 
 echo "# without a name"
 versions() { sync "$b" && getfattr --absolute-names -d -m user.pact "$b/d"; }

@@ -77,7 +77,8 @@ for bits in 0o444, 0:
         name = 'made-%o-%o' % (bits, flags)
         through_descriptor(name, os.open(name, flags, bits))
         by_path(name)
-through_descriptor('unnamed', os.open('.', O_TMPFILE | O_RDWR, 0o444))
+if sys.argv[2:] == ['tmpfile']:
+    through_descriptor('unnamed', os.open('.', O_TMPFILE | O_RDWR, 0o444))
 for name in 'theirs', 'shared':
     by_path(name)
 through_descriptor('shared', os.open('shared', O_RDWR))

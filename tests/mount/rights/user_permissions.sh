@@ -34,7 +34,9 @@ as_user "$WORK/home/pactfs" "$SERVERS" "$WORK/home/mnt" -f 2>"$WORK/user.log" &
 MOUNT_PIDS[$WORK/home/mnt]=$!
 started "$WORK/user.log" $! 'the mount answers' "the user's mount"
 
-answers() { as_user python3 "$WORK/home/user_permissions.py" "$1" 2>&1; }
+features=()
+! needs tmpfile || features=(tmpfile)
+answers() { as_user python3 "$WORK/home/user_permissions.py" "$1" "${features[@]}" 2>&1; }
 answers "$WORK/local/d" >"$WORK/wanted" || fail "locally: $(tail -n 3 "$WORK/wanted")"
 answers "$WORK/home/mnt/d" >"$WORK/got"
 if ! setfattr -n user.a "$WORK/local/d"; then

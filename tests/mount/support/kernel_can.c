@@ -17,15 +17,21 @@
 
 enum { WAIT_MS = 60000, NOTIFY_PRUNE = 9, MOVE_BENEATH = 0x200 };
 /* These are not flags of the kernel. */
-#define PRUNING    (1ull << 62)
-#define BENEATH    (1ull << 61)
-#define IDENTITIES (1ull << 60)
+#define PRUNING     (1ull << 62)
+#define BENEATH     (1ull << 61)
+#define IDENTITIES  (1ull << 60)
+#define TMPFILE     (1ull << 59)
+#define NOSYMFOLLOW (1ull << 58)
+#define INODES      (1ull << 57)
 
 /* linux/fuse.h of Debian 12 does not know these yet: bits of the request's two flag words, and a notification. */
 static const struct feature {
     const char *name, *missing;
     uint64_t flag;
 } features[] = {
+    {"descriptor_inodes", "fdinfo does not show the inode of a descriptor (Linux 5.14 does)", INODES},
+    {"nosymfollow", "a mount cannot be made with nosymfollow (Linux 5.14 can)", NOSYMFOLLOW},
+    {"tmpfile", "FUSE has no O_TMPFILE (Linux 6.1 has)", TMPFILE},
     {"shared_mappings", "files cannot be mapped shared (Linux 6.6 can)", 1ull << 36},
     {"resent_calls", "calls are not sent again to a new worker, so the mount ends with its worker (Linux 6.9 can)",
      1ull << 39},
@@ -60,6 +66,23 @@ static ino_t identity_of(pid_t pid)
     return attr.st_ino;
 }
 
+static bool shows_inodes(int fd)
+{
+    char line[64];
+    bool shows = false;
+    snprintf(line, sizeof line, "/proc/self/fdinfo/%d", fd);
+    FILE *info = fopen(line, "re");
+    while (info && fgets(line, sizeof line, info))
+        shows |= strncmp(line, "ino:", 4) == 0;
+    return info && fclose(info) == 0 && shows;
+}
+
+/* The mount is dead, so a kernel that asks the mount gives another error. */
+static bool asks_for_tmpfile(const char *dir)
+{
+    return open(dir, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600) < 0 && errno != EOPNOTSUPP;
+}
+
 /* Newer kernels refuse every notification until their first request is answered. */
 static bool answer(int fd, uint64_t unique)
 {
@@ -92,8 +115,11 @@ static bool ask(const char *dir, uint64_t *flags)
         len > (ssize_t)sizeof request.header && request.header.opcode == FUSE_INIT && answer(fd, request.header.unique);
     *flags = request.init.flags | (uint64_t)request.init.flags2 << 32 | (prunes_nothing(fd) ? PRUNING : 0) |
              (mounts_beneath() ? BENEATH : 0) | (identity_of(getpid()) != identity_of(1) ? IDENTITIES : 0);
-    umount2(dir, MNT_DETACH);
+    *flags |= (shows_inodes(fd) ? INODES : 0) |
+              (fsmount(-1, 0, MOUNT_ATTR_NOSYMFOLLOW) < 0 && errno != EINVAL ? NOSYMFOLLOW : 0);
     close(fd);
+    *flags |= asks_for_tmpfile(dir) ? TMPFILE : 0;
+    umount2(dir, MNT_DETACH);
     return begun;
 }
 
@@ -105,8 +131,9 @@ int main(int argc, char **argv)
     while (feature < end && (argc != 2 || strcmp(feature->name, argv[1]) != 0))
         feature++;
     if (feature == end || !mkdtemp(dir)) {
-        fprintf(stderr, "usage: kernel_can shared_mappings|resent_calls|expiring_names|pruning|mounting_beneath|"
-                        "process_identities\n");
+        fputs("usage: kernel_can FEATURE\n", stderr);
+        for (feature = features; feature < end; feature++)
+            puts(feature->name);
         return 2;
     }
     bool asked = ask(dir, &flags);

@@ -46,6 +46,8 @@ NAME_CALLS = {
     'linkat of O_TMPFILE': (link_unnamed, 'new'), 'a {seq} file': (create, 'new-{seq}'), 'a {seq} directory': (os.mkdir, 'new-{seq}'),
     'an {ephemeral} file': (create, '{ephemeral}new'),
 }
+if 'tmpfile' in os.environ.get('LACKS', '').split():
+    del NAME_CALLS['linkat of O_TMPFILE']
 
 
 def plant_names(scene):

@@ -115,7 +115,7 @@ def inheriting_child(scene):
         scene.expect_committed('f', text)
 
 
-@case(1, 'a file from O_TMPFILE stays usable after it has got and lost a name', local=True)
+@case(1, 'a file from O_TMPFILE stays usable after it has got and lost a name', local=True, needs='tmpfile')
 def named_and_removed(scene):
     process, fd = scene.writing('', NEW, O_RDWR | os.O_TMPFILE)
     process(calls.link_descriptor, fd, scene.here('f'))

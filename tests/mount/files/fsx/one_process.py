@@ -16,7 +16,7 @@ from os import O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TMPFILE, O
 
 from calls import catch_up, get, link_descriptor, outcome, pattern, put, read_by_sendfile, regular_files
 from process import Failure, Process, comes_true
-from search import Flags, brief, search, some_kinds
+from search import WITHOUT, Flags, brief, search, some_kinds
 
 CLOSED = 1000  # No descriptor has this number.
 LATE_S = 10
@@ -221,7 +221,7 @@ OF_CHILDREN = ('read', 'pread', 'write', 'pwrite', 'ftruncate', 'truncate', 'fst
 
 def some_flags(chance, creates):
     flags = chance.choice((O_RDONLY, O_WRONLY, O_RDWR, O_RDWR, O_RDWR))
-    if creates and flags != O_RDONLY and chance.random() < 0.07:
+    if creates and flags != O_RDONLY and chance.random() < 0.07 and 'tmpfile' not in WITHOUT:
         flags |= O_TMPFILE
     elif creates and chance.random() < 0.8:
         flags |= O_CREAT | (O_EXCL if chance.random() < 0.1 else 0)
