@@ -8,6 +8,8 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <sys/auxv.h>
+#include <errno.h>
 
 #include "fs/pactctl/setup/place.h"
 #include "proto/base/memory.h"
@@ -71,7 +73,9 @@ int mounts_restart_with_leader(const struct host *host)
     static const char script[] = "until \"$1\" -s \"$2\" -k \"$3\" health >/dev/null 2>&1; do sleep 0.5; done; "
                                  "shift 3; exec systemctl restart --no-block \"$@\"";
     char program[PATH_MAX] = "";
-    if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
+    if (getauxval(AT_BASE) == 0) /* The archive's launcher has run the loader, and has passed its own path. */
+        snprintf(program, sizeof program, "%s", program_invocation_name);
+    else if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
         return fail("/proc/self/exe: %s", strerror(errno));
     const struct place_text address = place_client_address(&host->replica.place);
     const char *first[] = {"/bin/sh", "-c", script, "sh", program, address.text, host_admin_key(host)};

@@ -10,8 +10,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/hosts.common
 . "$(dirname "$0")/../support/hosts.common"
-# shellcheck source=tests/mount/operations/package.common
-. "$(dirname "$0")/package.common"
+# shellcheck source=tests/mount/operations/archive.common
+. "$(dirname "$0")/archive.common"
 for tool in podman podman-compose runc mmdebstrap; do command -v $tool >/dev/null || skip "there is no $tool"; done
 [[ -x /usr/lib/podman/aardvark-dns ]] || skip "there is no aardvark-dns, by which podman's containers find each other"
 cd "$(dirname "$0")/../../.." || exit 1
@@ -53,7 +53,8 @@ clean_up_host() {
 # --- the image ---
 
 mkdir "$WORK/image"
-check "a package is made" make_package "$WORK/image"
+make_archive "$WORK/unpacked"
+cp "$ARCHIVE" "$WORK/image"
 mmdebstrap --quiet --variant=apt bookworm "$WORK/base.tar" || skip "mmdebstrap cannot make a Debian here"
 begin_network
 hosts_up+=(0) # Host 0 has the machine's network, for apt.

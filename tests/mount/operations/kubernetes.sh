@@ -4,8 +4,8 @@
 # Label: soak
 # shellcheck disable=SC2016  # the node's and the pods' shells expand what they are given
 . "$(dirname "$0")/../support/lib.sh"
-# shellcheck source=tests/mount/operations/package.common
-. "$(dirname "$0")/package.common"
+# shellcheck source=tests/mount/operations/archive.common
+. "$(dirname "$0")/archive.common"
 # shellcheck source=tests/mount/operations/kubernetes.common
 . "$(dirname "$0")/kubernetes.common"
 cd "$(dirname "$0")/../../.." || exit 1
@@ -68,7 +68,8 @@ nothing_is_lost() { node env -C "$TREE/load" sh -c 'sync . && xargs cat </tmp/ac
 # --- installation ---
 
 mkdir "$WORK/image" "$WORK/pause"
-check "a package is made" make_package "$WORK/image" || finish
+make_archive "$WORK/unpacked"
+cp "$ARCHIVE" "$WORK/image"
 cp examples/container/Containerfile "$WORK/image"
 printf 'FROM debian:bookworm-slim\nENTRYPOINT ["sleep", "infinity"]\n' >"$WORK/pause/Containerfile"
 boot_node

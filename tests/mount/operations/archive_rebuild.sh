@@ -1,0 +1,16 @@
+#!/bin/bash
+# A copy of the sources in another directory gives the same archive. The sources of the archive's libraries can be collected.
+# Label: soak
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/operations/archive.common
+. "$(dirname "$0")/archive.common"
+make_archive "$WORK/first"
+mkdir "$WORK/other copy"
+umask 077
+tar -c -C "$SOURCES" --exclude=./build --exclude=./.git . | tar -x --touch --no-same-permissions -C "$WORK/other copy"
+cd "$WORK/other copy" || fail "no copy"
+check "the copy is built" env TZ=Asia/Tokyo .package/archive
+check "both archives have the same bytes" cmp "$ARCHIVE" build/*.tar.xz
+check "the libraries' sources are collected" .package/sources build/*.tar.xz
+check "libfuse's source is among them" grep 'fuse3_.*orig' <(tar -tf build/*-sources.tar)
+finish
