@@ -13,7 +13,19 @@
 
 #include "fs/mount/base/handover.h"
 
-enum { NOTIFY_PRUNE = 9, PROTOCOL_WITH_TMPFILE = 37, PIDFS_MAGIC = 0x50494446 };
+enum { NOTIFY_PRUNE = 9, PROTOCOL_THAT_UNLINKS = 35, PROTOCOL_WITH_TMPFILE = 37, PIDFS_MAGIC = 0x50494446 };
+
+static struct fuse_init_in kernel_offer(const struct mount *mount)
+{
+    struct fuse_init_in init;
+    memcpy(&init, mount->handover->init + sizeof(struct fuse_in_header), sizeof init);
+    return init;
+}
+
+bool kernel_unlinks_replaced(const struct mount *mount)
+{
+    return kernel_offer(mount).minor >= PROTOCOL_THAT_UNLINKS;
+}
 
 bool kernel_prune(const struct mount *mount, uint64_t *nodeids, size_t count)
 {
@@ -60,14 +72,14 @@ static bool knows_flag(int result)
 struct kernel_lacks kernel_lacks(const struct mount *mount)
 {
     struct kernel_lacks lacks = {""};
-    struct fuse_init_in init;
-    memcpy(&init, mount->handover->init + sizeof(struct fuse_in_header), sizeof init);
+    const struct fuse_init_in init = kernel_offer(mount);
     const struct {
         const char *name;
         bool is_there;
     } features[] = {
         {"descriptor_inodes", shows_descriptor_inodes(fuse_session_fd(mount->session))},
         {"nosymfollow", knows_flag(fsmount(-1, 0, MOUNT_ATTR_NOSYMFOLLOW))},
+        {"unlinking_renames", kernel_unlinks_replaced(mount)},
         {"tmpfile", init.minor >= PROTOCOL_WITH_TMPFILE},
         {"expiring_names", mount->handover->expires_names},
         {"mounting_beneath", knows_flag(move_mount(-1, "", -1, "", MOVE_BENEATH))},

@@ -17,6 +17,9 @@ enum {
 /* Asks the kernel to forget those of the nodes that are not in use. Returns false if the kernel lacks that request. */
 bool kernel_prune(const struct mount *mount, uint64_t *nodeids, size_t count);
 
+/* Returns whether the kernel takes a link from the inode that a rename replaces. Linux 5.16 began to do so. */
+bool kernel_unlinks_replaced(const struct mount *mount);
+
 struct kernel_lacks {
     char names[256]; /* The names from the manual's table of kernels, each after a blank. */
 };

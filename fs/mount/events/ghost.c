@@ -170,6 +170,20 @@ static void queue_change(struct ghosts *ghosts, push_function *to_queue, const s
     }
 }
 
+/* Nobody holds the inode that a local rename has replaced. A ghost finds it under a hidden name, and removes that. */
+static void end_replaced(struct ghosts *ghosts, const struct ghost_change *rename)
+{
+    char name[GHOST_HIDDEN_NAME_BYTES];
+    const uint64_t id = ghost_replaced(rename);
+    if (id && ghosts->ends_replaced)
+        ghost_queue_push(ghosts->queue, &(struct ghost_change){.kind = GHOST_DELETE,
+                                                               .node_kind = rename->other_kind,
+                                                               .id = id,
+                                                               .parent = ghost_hidden(ghosts, id, name),
+                                                               .name = name,
+                                                               .to_name = ""});
+}
+
 /* Queues the change at `i` and the next one if they form a pair. Returns how many changes it consumed. */
 static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const struct changes *changes, size_t i)
 {
@@ -208,6 +222,7 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
     if (told) {
         drop_dentries(ghosts->mount->inodes, &ghost);
         ghost_queue_overtake(ghosts->queue, &ghost);
+        end_replaced(ghosts, &ghost);
     } else {
         queue_change(ghosts, to_queue, &ghost);
     }

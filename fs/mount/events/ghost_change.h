@@ -52,6 +52,12 @@ static inline uint64_t ghost_unlinked(const struct ghost_change *change)
     return change->kind == GHOST_DELETE ? change->id : change->other;
 }
 
+/* Returns the znode that loses its last name in a RENAME, or 0. */
+static inline uint64_t ghost_replaced(const struct ghost_change *change)
+{
+    return change->kind == GHOST_RENAME && !change->linked ? change->other : 0;
+}
+
 /* Returns whether the change takes a directory from one directory to another. */
 static inline bool ghost_moves_directory(const struct ghost_change *change)
 {

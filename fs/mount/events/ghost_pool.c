@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost.h"
@@ -358,6 +359,7 @@ int ghosts_start(struct mount *mount, bool catch_up, struct ghosts **out)
     struct ghosts *ghosts = ghosts_new(mount);
     mutex_lock(&ghosts->lock);
     ghosts->device = mount->device;
+    ghosts->ends_replaced = !kernel_unlinks_replaced(mount);
     bool started = ghosts->stop >= 0 && start_threads(ghosts, catch_up);
     mutex_unlock(&ghosts->lock);
     if (!started) {

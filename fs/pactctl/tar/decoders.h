@@ -1,4 +1,7 @@
-/* decoders.h - the compressions and encodings in which an archive may come. */
+/* decoders.h - the compressions and encodings in which an archive may come.
+ *
+ * The filters of libarchive 3.6 cannot replace these. They do not verify the checksum of gzip, and do not recognise
+ * lzma with its largest dictionary. libarchive also loads the same five libraries, and XML and ICU besides. */
 #ifndef PACT_DECODERS_H
 #define PACT_DECODERS_H
 

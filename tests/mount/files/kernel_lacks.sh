@@ -18,4 +18,16 @@ mkdir "$WORK/m/news"
 check "a read-only mount raises events" eventually grep -x news "$WORK/events"
 check "that mount stays read-only" grep -w ro <(findmnt -no VFS-OPTIONS "$WORK/reader")
 stop_mount "$WORK/reader"
+
+# Before Linux 5.16, the mount must bring about this event.
+start_mount "$WORK/other"
+ends_watch() { # MAKER MOUNT
+    "$1" "$WORK/m"/{old,new} && sync "$WORK/m" "$2" && : >"$WORK/events" || return
+    inotifywait -e delete_self "$WORK/m/old" >"$WORK/events" 2>&1 &
+    eventually grep -q established "$WORK/events" && mv -T "$2"/{new,old} && eventually grep DELETE_SELF "$WORK/events" && rm -d "$WORK/m/old"
+}
+for maker in touch mkdir; do
+    check "$maker: a local rename ends the watch of what it replaces" ends_watch $maker "$WORK/m"
+    check "$maker: so does another host's rename" ends_watch $maker "$WORK/other"
+done
 finish

@@ -34,6 +34,8 @@ paste -d '\t' "$WORK/tmpfs.out" "$WORK/mnt.out" | awk -F '\t' '
         print $1 " -> " substr($2, same + 1)
     }' | LC_ALL=C sort >"$WORK/differences"
 grep -vE '^(#|$)' "$expected" | LC_ALL=C sort >"$WORK/expected"
+# tmpfs has times of birth since Linux 5.18.
+[[ $(stat -c %W "$WORK/tmpfs") != 0 ]] || sed -i '/^times-birth:/d' "$WORK/expected"
 diff "$WORK/expected" "$WORK/differences" | sed -n 's/^< /# no longer: /p; s/^> /# unexpected: /p'
 check "$count cases as on tmpfs, but for the $(wc -l <"$WORK/expected") differences of posix.expected" \
     cmp "$WORK/expected" "$WORK/differences"

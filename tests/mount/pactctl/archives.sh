@@ -93,6 +93,8 @@ for command in gzip bzip2 'xz -0' 'lzip -0' zstd lz4 'lz4 -l'; do
     head -c -5 archive >short
     check "$command without its last bytes is refused" is_refused short
 done
+by tar small -z && printf damage | dd of=archive bs=1 seek=150000 conv=notrunc status=none
+check "damage that only gzip's checksum shows is refused" ctl_refuses 'is damaged' 1 import -n archive
 rm small/blocks
 with_dictionary() { # SIZE: its four bytes, the lowest first
     tar -C small -cf - . | lzma -0 >archive && printf %b "$1" | dd of=archive bs=1 seek=1 conv=notrunc status=none

@@ -15,8 +15,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 60000, NOTIFY_PRUNE = 9, MOVE_BENEATH = 0x200 };
+enum { WAIT_MS = 60000, NOTIFY_PRUNE = 9, PROTOCOL_THAT_UNLINKS = 35, MOVE_BENEATH = 0x200 };
 /* These are not flags of the kernel. */
+#define UNLINKS     (1ull << 56)
 #define PRUNING     (1ull << 62)
 #define BENEATH     (1ull << 61)
 #define IDENTITIES  (1ull << 60)
@@ -31,6 +32,7 @@ static const struct feature {
 } features[] = {
     {"descriptor_inodes", "fdinfo does not show the inode of a descriptor (Linux 5.14 does)", INODES},
     {"nosymfollow", "a mount cannot be made with nosymfollow (Linux 5.14 can)", NOSYMFOLLOW},
+    {"unlinking_renames", "a rename takes no link from the file that it replaces (Linux 5.16 does)", UNLINKS},
     {"tmpfile", "FUSE has no O_TMPFILE (Linux 6.1 has)", TMPFILE},
     {"shared_mappings", "files cannot be mapped shared (Linux 6.6 can)", 1ull << 36},
     {"resent_calls", "calls are not sent again to a new worker, so the mount ends with its worker (Linux 6.9 can)",
@@ -119,6 +121,7 @@ static bool ask(const char *dir, uint64_t *flags)
               (fsmount(-1, 0, MOUNT_ATTR_NOSYMFOLLOW) < 0 && errno != EINVAL ? NOSYMFOLLOW : 0);
     close(fd);
     *flags |= asks_for_tmpfile(dir) ? TMPFILE : 0;
+    *flags |= request.init.minor >= PROTOCOL_THAT_UNLINKS ? UNLINKS : 0;
     umount2(dir, MNT_DETACH);
     return begun;
 }

@@ -200,6 +200,8 @@ waits_in() {
     local place stack
     place=$(<"/proc/$1/wchan") && stack=$(<"/proc/$1/stack") || return
     [[ $place == 0 || $stack == *$place+* ]] || place=$stack
+    # Debian's Linux 5.10 always has 0 there.
+    [[ $place != 0 || $(<"/proc/$1/stat") != *') '[SD]' '* ]] || place=$stack
     [[ $place == *$2* ]]
 }
 
