@@ -231,18 +231,9 @@ foreach(program pactd pactfs pactctl)
     install(TARGETS ${program} DESTINATION ${CMAKE_INSTALL_BINDIR})
   endif()
 endforeach()
-install(FILES fs/man/pactctl.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
-install(FILES fs/man/pactfs-semantics.7 replica/man/pactfs-operations.7 replica/man/pactfs-zookeeper.7
-        DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
-install(FILES fs/man/pactfs.8 replica/man/pactd.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+include(docs/man/install.cmake)
 install(FILES .package/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME pactctl)
 install(FILES .package/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _pactctl)
-install(FILES README.md RELEASES.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
-file(GLOB recipes LIST_DIRECTORIES false CONFIGURE_DEPENDS examples/*)
-list(FILTER recipes EXCLUDE REGEX "(/can-mount|/packages|/quickstart[^/]*|[.]service|[.]md)$") # The first three serve the build.
-install(PROGRAMS ${recipes} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(FILES examples/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(DIRECTORY examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples OPTIONAL)
 # systemd looks into lib/systemd/system below /usr and /usr/local. The prefix is known when it is installed. The unit for
 # any directory, pactfs@.service, is that for /mnt/pact with the directory's name left open.
 install(CODE "set(bin [[${CMAKE_INSTALL_BINDIR}]])\nset(units [[${CMAKE_CURRENT_BINARY_DIR}/units]])

@@ -5,7 +5,7 @@
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
-KEYS=$WORK/keys m=$WORK/m manual=$(realpath "$(dirname "$0")/../../../fs/man/pactfs.8")
+KEYS=$WORK/keys m=$WORK/m
 "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
 start_ensemble 1
 start_mount "$m"
@@ -87,7 +87,7 @@ sleep 2 # The test needs time to pass.
 echo third >app/config
 check "a second ago it was another" test "$(cat app/.pact/at/-1s/config)" == second
 seen=$SECONDS
-examples=$(sed -nE "/\.pact\/at\//s,^\.Dl (.*),\1,p" "$manual" | sed "s,/mnt/pact,$m,g; s,-10m,-1s,g")
+examples=$(example reference/control-files.md .pact/at | sed "s,/mnt/pact,$m,g; s,-10m,-1s,g")
 check "diff finds it" eval "[[ \$($(grep ^diff <<<"$examples")) == *'< third'*'> second'* ]]"
 check "cp brings it back" eval "$(grep ^cp <<<"$examples")"
 check "as it was" test "$(cat app/config)" == second

@@ -29,8 +29,9 @@ check "files are as they were $ago s ago" test "$(at "-${ago}s" config)" = secon
 
 # This is the example of pactctl(1).
 start_mount "$WORK/m"
-changed() { mkdir "$WORK/then" && ctl export --at "$zxid" /app - | tar -x -C "$WORK/then" && diff -rq "$WORK/then" "$WORK/m/app"; }
-check "diff finds what has changed since" test "$(changed | sed "s,$WORK/,,g" | tr '\n' ';')" = \
+pactctl() { ctl "$@"; }
+changed() { (cd "$WORK" && eval "$(example reference/pactctl.md 'mkdir then' | sed "s,-1d,$zxid,; s,/mnt/pact,m,") -q"); }
+check "diff finds what has changed since" test "$(changed | tr '\n' ';')" = \
     'Files then/config and m/app/config differ;Only in m/app: new;Only in then: old;'
 stop_mount "$WORK/m"
 

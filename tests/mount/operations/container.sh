@@ -1,5 +1,5 @@
 #!/bin/bash
-# Builds the image and runs the container commands of examples/README.md, first on one host and then on three. podman
+# Builds the image and runs the container commands of docs/containers.md, first on one host and then on three. podman
 # stands in for docker. Replicas do not run as root, stop cleanly, and keep their data. The host and other containers
 # see a mount, also after the mount was restarted or killed.
 #
@@ -70,10 +70,9 @@ printf '#!/bin/sh\nexec podman-compose --podman-run-args=--pid=host "$@"\n' >"$W
 chmod +x "$WORK/bin"/*
 export PATH=$WORK/bin:$PATH
 
-# page N: the section's Nth block of commands
+# page N: the page's Nth block of commands
 page() {
-    awk -v n="$1" '/^## /{ section = /^## In containers/ } /^```/{ code = /sh$/; block += section && code; next }
-        section && code && block == n' examples/README.md
+    awk -v n="$1" '/^```/{ code = /sh$/; block += code; next } code && block == n' docs/containers.md
 }
 quietly() { "$@" >/dev/null 2>&1; } # Without systemd, podman prints many warnings.
 seen() { on "$1" grep -q '^state connected' /mnt/pact/.pact/session; }

@@ -6,11 +6,23 @@
 stage=$WORK/stage prefix=$WORK/prefix
 
 # Installing writes into the build directory, as making a package does.
-check "it is installed" flock "$PACT_BIN" env DESTDIR="$stage" cmake --install "$PACT_BIN" --prefix "$prefix"
+mkdir "$WORK/build" && ln -s "$PACT_BIN" "$WORK/build/quickstart"
+check "it is installed" flock "$PACT_BIN" env -C "$WORK" DESTDIR="$stage" sh -ec "$(example install.md 'cmake --install') --prefix $prefix
+    cp build/quickstart/install_manifest.txt ."
 check "not at the prefix itself" test ! -e "$prefix"
 check "the release notes are installed" test -s "$stage$prefix/share/doc/pactfs/RELEASES.md"
 check "the unit names the prefix" grep -q "^ExecStart=$prefix/bin/pactd " "$stage$prefix/lib/systemd/system/pactd.service"
 check "no text names the stage or the sources" not grep -rIlF -e "$stage" -e "$(realpath "$(dirname "$0")/../../..")/" "$stage"
 mv "$stage$prefix" "$prefix"
 check_installed "$prefix/bin"
+check "the manual is installed" diff -r -x man "$(dirname "$0")/../../../docs" "$prefix/share/doc/pactfs/docs"
+for page in man1/pactctl.1 man7/pactfs-{operations,semantics,zookeeper}.7 man8/pact{d,fs}.8; do
+    check "$page is installed" grep -q '^\.TH' "$prefix/share/man/$page"
+done
+start_embedded "$WORK/mnt"
+check "a recipe runs by name" env PATH="$prefix/bin:$PATH" pactfs-priority-queue "$WORK/mnt/queue" put 0 <<<first
+check "a recipe runs among the examples" "$prefix/share/doc/pactfs/examples/priority-queue" "$WORK/mnt/queue" put 1 <<<second
+stop_mount "$WORK/mnt"
+check "it is uninstalled" sh -c "$(example install.md 'xargs rm' | sed "s,build/quickstart,$WORK,")"
+check "no file is left" test -z "$(find "$prefix" ! -type d)"
 finish

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
-m=$WORK/m manual=$(realpath "$(dirname "$0")/../../../replica/man/pactfs-operations.7")
+m=$WORK/m
 metric() { awk -v name="pactfs_mount_$1" '$1 == name { print $2 }' "$m/.pact/metrics"; }
 start_pactd
 start_mount "$m"
@@ -27,7 +27,7 @@ fi
 # This is the example of pactfs-operations(7).
 to=$WORK/collected
 mkdir "$to"
-sed -n '/^cd .*node-exporter$/,/^\.Ed$/p' "$manual" | sed "\$d; s,/mnt/pact,$m,; s,/var/lib/prometheus/node-exporter,$to," >"$WORK/collect"
+example monitoring.md node-exporter | sed "s,/mnt/pact,$m,; s,/var/lib/prometheus/node-exporter,$to," >"$WORK/collect"
 check "its commands work" bash -e "$WORK/collect"
 check "the collector has them" grep -q '^pactfs_mount_connected 1$' "$to/pactfs.prom"
 

@@ -323,8 +323,8 @@ refuses 1 "$(basename "$log").* [0-9]+" --id 1 --data "$WORK/damaged" --ensemble
 check "and what brings a replica back that is alone" grep -q 'Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)' "$WORK/err"
 check "a damaged directory is left as it is" cmp <(printf X) <(grep -ao 'Xalue 2' "$log" | head -c 1)
 offset=$(sed -n 's/.* at offset \([0-9]*\):.*/\1/p' "$WORK/err")
-truncate -s "$offset" "$log" && truncate -s 8M "$log"
-find "$WORK/damaged" -name 'log-*' | awk -v cut="$log" '$0 > cut' | xargs -r rm
+touch "$WORK/damaged/log-0000000000000002" # The example has two segments.
+check "the manual's commands cut the log" env -C "$WORK/damaged" sh -ec "$(example damage.md truncate | sed "s/384000/$offset/")"
 DATA=$WORK/damaged start_pactd
 check "the log cut there, it has what came before" test "$("$pactctl" -s "$SERVERS" get /n1)" = 'value 1'
 check "and nothing else" not "$pactctl" -s "$SERVERS" get /n2

@@ -28,7 +28,7 @@ set_clock() { echo "$2" >"$WORK/next" && mv "$WORK/next" "$WORK/clock-$1"; } # I
 # Runs the command that pactfs-operations(7) gives for the node exporter.
 copy_metrics() {
     local command
-    command=$(grep '^cat /mnt/pact/.pact/metrics' "$sources/replica/man/pactfs-operations.7") &&
+    command=$(grep '^cat /mnt/pact/.pact/metrics' "$sources/docs/monitoring.md") &&
         (cd "$WORK/textfiles" && eval "${command//\/mnt\/pact/$mnt}")
 }
 

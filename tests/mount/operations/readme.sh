@@ -1,14 +1,19 @@
 #!/bin/bash
-# README.md and examples/README.md are true: every command in their console blocks is run, in order, and prints what the
-# page says it prints. "…" in a page stands for anything. The second page goes on where the first ends.
-# All of it happens in namespaces of its own: mounts, processes, network.
+# Runs every command in the console blocks of README.md and docs/, in order. Each command must print what its page says, and
+# "…" in a page stands for anything. PAGES may name the pages. Each page has its own namespaces: mounts, processes, network.
 set -euo pipefail
 : "${PACT_BIN:?where the programs are}"
-if [[ -z ${README_INSIDE:-} ]]; then
-    README_INSIDE=1 exec unshare --mount --propagation private --net --pid --fork --kill-child --mount-proc "$0"
-fi
+script=$(realpath "$0")
 cd "$(dirname "$0")/../../.."
-root=$PWD
+if (($# == 0)); then
+    for page in ${PAGES:-README.md docs/from-etcd.md $(grep -rlx '```console' docs | sort)}; do
+        # Some examples wait in a loop. setsid keeps their job control away from the terminal.
+        timeout -s KILL 180 unshare --mount --propagation private --net --pid --fork --kill-child --mount-proc \
+            setsid "$script" "$page" || { status=$? && echo "$page has ended with status $status" && exit "$status"; }
+    done
+    exit 0
+fi
+root=$PWD page=$1
 scratch=$(mktemp -d)
 trap 'cd / && rm -rf "$scratch"' EXIT
 for directory in /mnt /run /var/lib /var/log; do
@@ -21,22 +26,34 @@ rm -rf "$scratch/etc/pactfs"
 mount --bind "$scratch/etc" /etc
 tests/mount/support/loopback_up || exit
 export PATH=$PACT_BIN:$PATH LC_ALL=C
-examples/quickstart >"$scratch/quickstart" 2>&1 || { echo "FAIL: quickstart" && cat "$scratch/quickstart" && exit 1; }
-set +eu
+if [[ $page == README.md ]]; then
+    examples/quickstart >"$scratch/quickstart" 2>&1 || { echo "FAIL: quickstart" && cat "$scratch/quickstart" && exit 1; }
+elif [[ $page != docs/tour.md ]]; then
+    mkdir /mnt/pact /mnt/other
+    export PACTFS_SERVERS=embedded:/var/lib/pactfs
+    pactfs -o session_timeout=4s "$PACTFS_SERVERS" /mnt/pact 2>"$scratch/replica.log"
+    pactfs -o session_timeout=4s,key=/var/lib/pactfs/mount.key "$(</var/lib/pactfs/address)" /mnt/other
+fi
+mkdir "$scratch/home" "$scratch/bin"
+cd "$scratch/home"
+set +eu +o pipefail -m # A reader's shell has these settings.
+
+# The pages do not show the shell's messages about jobs that have ended.
+job_notices='^\[[0-9]+\][-+ ] |: line [0-9]+: +[0-9]+ (Killed|Terminated) '
 
 # matches EXPECTED: whether the last output is that, with "…" for anything
 matches() {
     local pattern=${1//\\/\\\\}
     pattern=${pattern//[*]/\\*} pattern=${pattern//[?]/\\?} pattern=${pattern//[[]/\\[}
     # shellcheck disable=SC2053  # it is a pattern
-    [[ $(<"$scratch/output") == ${pattern//…/*} ]]
+    [[ $(grep -vE "$job_notices" "$scratch/output") == ${pattern//…/*} ]]
 }
 
 # check COMMAND EXPECTED: runs the command in this shell, so that jobs and variables last as they do for a reader
 check() {
     commands=$((commands + 1))
+    echo "# $1"
     eval "$1" >"$scratch/output" 2>&1 </dev/null
-    disown -a # The pages do not show the shell's messages about killed jobs.
     matches "$2" && return
     printf 'FAIL: %s says\n$ %s\n%s\nand it printed\n%s\n' "$page" "$1" "$2" "$(<"$scratch/output")"
     exit 1
@@ -58,16 +75,9 @@ run_page() {
     done <"$root/$page"
 }
 
-for page in README.md examples/README.md; do
-    commands=0
-    run_page
-    ((commands >= 5)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
-    echo "readme: $commands commands print what $page says"
-done
-
 # Runs the script that copies the keys of an etcd, with a stand-in for etcdctl.
-mkdir "$scratch/bin"
-cat >"$scratch/bin/etcdctl" <<'END'
+copy_from_etcd() {
+    cat >"$scratch/bin/etcdctl" <<'END'
 #!/bin/bash
 declare -A keys=([/app]=all [/app/name]=batman ['/app/two words']=x [plain]=y)
 case $* in
@@ -76,33 +86,25 @@ case $* in
 *) exit 1 ;;
 esac
 END
-chmod +x "$scratch/bin/etcdctl"
-# shellcheck disable=SC2016  # backquotes are meant
-sed -n '/^This copies all keys/,/^```$/p' "$root/examples/README.md" | sed '1,/^```sh$/d; /^```$/d' >"$scratch/copy"
-# shellcheck source=/dev/null
-(PATH=$scratch/bin:$PATH && . "$scratch/copy") || { echo "FAIL: the keys of an etcd are not copied" && exit 1; }
-(cd /mnt/pact && [[ $(<app/.pact/data) == all && $(<app/name) == batman && $(<'app/two words') == x && $(<plain) == y ]]) ||
-    { echo "FAIL: not all keys of an etcd are copied" && exit 1; }
-echo "readme: the keys of an etcd are copied as examples/README.md says"
-
-# Every file in backquotes, and the target of every link, must exist.
-cd "$root" || exit 1
-documents=(README.md RELEASES.md {replica,fs,tests,examples}/README.md tests/*/README.md)
-# shellcheck disable=SC2016  # backquotes are meant
-while IFS=: read -r document path; do
-    compgen -G "$path" >/dev/null || { echo "FAIL: $document names $path, which is not there" && exit 1; }
-done < <(grep -oE '`(proto|replica|fs|tests|examples)/[A-Za-z0-9_./*-]+' "${documents[@]}" | tr -d '`' | sort -u)
-
-# leads LINK FROM: whether a link of that page leads somewhere
-leads() {
-    local file=${1%%#*}
-    if [[ $file ]]; then file=$(dirname "$2")/$file; else file=$2; fi
-    [[ -e $file ]] || return 1
-    [[ $1 != *'#'* ]] ||
-        sed -nE 's/^#+ //p' "$file" | tr '[:upper:] ' '[:lower:]-' | tr -cd 'a-z0-9\n-' | grep -qxF -- "${1#*#}"
+    chmod +x "$scratch/bin/etcdctl"
+    check "$("$root/tests/mount/support/example" from-etcd.md etcdctl)" ''
+    check "cat app/.pact/data app/name 'app/two words' plain" $'all\nbatman\nx\ny'
 }
-while IFS=: read -r document link; do
-    link=${link#']('} link=${link%')'}
-    leads "$link" "$document" || { echo "FAIL: $document links to $link, which is not there" && exit 1; }
-done < <(grep -oE '\]\([^):]+\)' "${documents[@]}")
-echo "readme: what ${#documents[@]} documents name is there"
+
+# Runs the command of the crontab's line, with a job that tries the lock from the other host.
+run_crontab() {
+    printf '#!/bin/sh\nflock -n /mnt/other/report.lock true || echo alone\n' >"$scratch/bin/make-report"
+    chmod +x "$scratch/bin/make-report"
+    check 'flock /mnt/pact/report.lock true' '' # The kernel may release the previous lock a moment late.
+    check "$(sed -n '/^```crontab/ { n; p }' "$root/README.md" | cut -d ' ' -f 6-)" alone
+}
+
+commands=0 PATH=$scratch/bin:$PATH
+run_page
+case $page in
+README.md) run_crontab ;;
+docs/from-etcd.md) copy_from_etcd ;;
+docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
+esac
+[[ $page != README.md ]] || ((commands >= 10)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
+echo "readme: $commands commands print what $page says"

@@ -125,7 +125,7 @@ shut_down 2
 pass "the host shuts down"
 
 echo "# a mount in /etc/fstab"
-line=$(grep -h ' /mnt/pact fuse.pactfs ' "$(dirname "$0")/../../../fs/man/pactfs.8" | sed 's/^[^ ]*/10.0.0.1:7181/')
+line=$(grep -h ' /mnt/pact fuse.pactfs ' "$(dirname "$0")/../../../docs/reference/pactfs.md" | sed 's/^[^ ]*/10.0.0.1:7181/')
 for h in 1 2; do
     echo "$line" | put $h /etc/fstab
     rm "$(disk $h)/etc/systemd/system/multi-user.target.wants/$mount_unit"

@@ -24,7 +24,7 @@ readme_commands() {
     [[ $commands == *'pactctl init'* ]] && (eval "${commands//$'\n'/ || exit$'\n'}")
 }
 # manual PATTERN: prints the command of pactfs-operations(7) that matches
-manual() { grep -m1 -E -- "$1" "$SOURCES/replica/man/pactfs-operations.7" || echo "false # the page lacks $1"; }
+manual() { grep -h -m1 -E -- "$1" "$SOURCES"/docs/{members.md,keys.md,backup.md} || echo "false # the page lacks $1"; }
 state_of() { on "$1" sh -c 'md5sum /etc/pactfs/*; systemctl show --property MainPID,UnitFileState pactd pactfs@mnt-pact' 2>&1; }
 voters() { on "$1" pactctl --json status | grep -oE '"role":"(leader|follower)","address":"10.0.0.[0-9]' | grep -o '.$' | sort | xargs; }
 have_votes() { [[ $(voters "$1") == "$*" ]]; }
@@ -75,7 +75,8 @@ lose_power() {
     for h in 3 2; do check "without the founder, the application runs on host $h" eventually unit_is $h app active; done
     boot 1
     check "the application runs on host 1" eventually unit_is 1 app active
-    check "the cluster has three voting members again" eventually have_votes 1 2 3
+    check "the manual has the same commands" diff <(example cluster.md 'pactctl init') <(grep '^ssh a pactctl' "$SOURCES/README.md")
+check "the cluster has three voting members again" eventually have_votes 1 2 3
     for h in 1 2 3; do
         check "the application of host $h has read its configuration" app_has $h first
         check "the bare directory of host $h is empty" bare_directory_is_empty $h
@@ -98,6 +99,7 @@ done
 
 stage "the first day"
 check "the README's commands make a cluster" readme_commands || finish
+check "the manual has the same commands" diff <(example cluster.md 'pactctl init') <(grep '^ssh a pactctl' "$SOURCES/README.md")
 check "the cluster has three voting members" have_votes 1 2 3
 for h in 1 2 3; do
     check "the unit lets replica $h save the members" eventually on $h grep -q ",3=.*/voter" /etc/pactfs/pactd.conf.saved/members
@@ -113,7 +115,7 @@ check "a user of host 2 writes the configuration" eventually on 2 sh -c \
     'echo first | setpriv --reuid nobody --regid nogroup --clear-groups tee /mnt/pact/app/config'
 
 stage "two hosts that only mount"
-for h in 4 5; do on $h dpkg -i /root/pactfs_test.deb >/dev/null; done
+for h in 4 5; do on $h sh -c "cd /root && $(example install.md 'apt-get install')" >/dev/null; done
 before=$(state_of 4)
 on 4 systemctl --quiet mask pactd
 check "a join fails if its replica cannot start" not on 4 pactctl join - < <(ssh a pactctl invite --replica)

@@ -74,8 +74,7 @@ check "with a quorum, no word of it" not grep -q QUORUM <("$PACT_BIN/pactctl" -s
 check "as JSON, it is there" grep -q '"quorum":true' <(ctl --json status)
 printed_fields() { ctl --json status | jq -r 'keys[], (.members[] | keys[])' | sort -u; }
 described_fields() {
-    sed -n '/^\.Sh JSON/,/^\.Sh / { /^\.It Cm status/,/^\.It / s/^\.Sy //p }' "$(dirname "$0")/../../../fs/man/pactctl.1" |
-        grep -oE '[a-z_]+' | sort -u
+    sed -n '/^## status/,/^## /p' "$(dirname "$0")/../../../docs/reference/json.md" | grep -oP '\x60\K[a-z_]+(?=\x60)' | sort -u
 }
 check "the manual describes exactly the fields of the JSON" diff <(printed_fields) <(described_fields)
 

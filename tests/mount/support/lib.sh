@@ -27,6 +27,7 @@
 #   repeated N                      how often: N with PACT_SOAK, else a tenth; a fortieth under the sanitizers
 #   needs FEATURE                   whether this kernel has it (kernel_can.c lists them); says so if not. For a part of a test:
 #                                   `if needs …; then`, for all of it: `needs … || skip`
+#   example PAGE TEXT               prints the code block of a page in docs/ that contains the text
 #   installed PROGRAM               the same for a program
 #   leave_out REASON                says that a part of the test is not run; tests/run lists it
 #   skip [REASON]                   ends the test, which counts as skipped; by default for the reason that was given last
@@ -144,6 +145,9 @@ check() {
 }
 
 not() { ! "$@"; }
+
+EXAMPLE_SCRIPT=$(realpath "$(dirname "${BASH_SOURCE[0]}")")/example
+example() { "$EXAMPLE_SCRIPT" "$@"; }
 
 noise() { python3 -c "import random, sys; sys.stdout.buffer.write(random.Random($PACT_SEED).randbytes($1))"; }
 

@@ -26,7 +26,7 @@ for seed in ${SEEDS:-$(seq "$first" $((first + $(repeated 50) - 1)))}; do
     check "seed $seed gives the same replies and events" python3 "$here/zookeeper_compare.py" "$ours" "$theirs" "${STEPS:-400}" "$seed"
 done
 check "each listed difference exists" python3 "$here/zookeeper_differences.py" "$ours" "$theirs" \
-    "$here/../../../replica/man/pactfs-zookeeper.7"
+    "$here/../../../docs/reference/zookeeper.md"
 kill "$zookeeper"
 wait "$zookeeper"
 stop_pactd

@@ -34,7 +34,7 @@ DIFFERENCES = [
     ('five bits', [create('/bits', everybody(255)), ('getACL', '/bits')], 0),
     ('aversion of the root', [('setACL', '/', OPEN, 1)], 0),
     ('only quotas', [create('/zookeeper/more')], NO_AUTH),
-    ('LIMITS', [(*create('/long', mode=5, op='createTTL'), Long(1 << 39))], BAD_ARGUMENTS),
+    ('Limits for', [(*create('/long', mode=5, op='createTTL'), Long(1 << 39))], BAD_ARGUMENTS),
 ]
 
 
@@ -54,7 +54,7 @@ def outcome(server, steps):
 
 def main():
     with open(sys.argv[3], encoding='utf-8') as manual:
-        items = manual.read().split('.Ss Replies and events')[1].split('.El')[0].split('.It\n')[1:]
+        items = manual.read().split('### Replies and events')[1].split('\n#')[0].split('\n- ')[1:]
     assert len(items) == len(DIFFERENCES), 'the manual has %d items' % len(items)
     for item, (words, steps, error) in zip(items, DIFFERENCES):
         assert words in item, 'the manual lacks "%s"' % words

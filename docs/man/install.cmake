@@ -1,0 +1,44 @@
+# Builds the manual pages from the Markdown in docs/, and installs them with the documents and the recipes.
+find_program(LOWDOWN lowdown REQUIRED NO_CMAKE_FIND_ROOT_PATH)
+find_program(AWK awk REQUIRED NO_CMAKE_FIND_ROOT_PATH)
+
+set(docs ${PROJECT_SOURCE_DIR}/docs)
+file(GLOB_RECURSE markdown CONFIGURE_DEPENDS ${docs}/*.md)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${docs}/man/contents)
+file(STRINGS ${docs}/man/contents manuals REGEX "^pact")
+list(TRANSFORM manuals REPLACE " .*" "")
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/man)
+set(manual_files)
+foreach(manual ${manuals})
+  string(REGEX MATCH "[0-9]$" section ${manual})
+  set(file ${PROJECT_BINARY_DIR}/man/${manual})
+  add_custom_command(
+    OUTPUT ${file}
+    BYPRODUCTS ${file}.md
+    COMMAND ${AWK} -v manual=${manual} -v release=${PROJECT_VERSION} -f man/join.awk man/contents > ${file}.md
+    COMMAND ${LOWDOWN} -s -Tman --out-no-smarty --parse-no-super --parse-no-autolink -o ${file} ${file}.md
+    DEPENDS ${markdown} ${docs}/man/contents ${docs}/man/join.awk
+    WORKING_DIRECTORY ${docs}
+    VERBATIM)
+  list(APPEND manual_files ${file})
+  install(FILES ${file} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section})
+endforeach()
+add_custom_target(pact_manual DEPENDS ${manual_files})
+# A build of only the three programs can be installed too.
+add_dependencies(pactctl pact_manual)
+
+install(FILES README.md RELEASES.md CONTRIBUTING.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} PATTERN man EXCLUDE)
+install(FILES examples/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+
+# Each recipe is also the command pactfs-NAME, in an installation and in the build directory. The prefix avoids the names of
+# other programs, such as Debian's barrier. The installed command is a copy, because minimal systems leave share/doc out.
+file(GLOB recipes LIST_DIRECTORIES false CONFIGURE_DEPENDS examples/*)
+list(FILTER recipes EXCLUDE REGEX "(/can-mount|/packages|/quickstart[^/]*|[.]service|[.]md)$") # The first three serve the build.
+install(PROGRAMS ${recipes} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+foreach(recipe ${recipes})
+  cmake_path(GET recipe FILENAME name)
+  configure_file(${recipe} ${PROJECT_BINARY_DIR}/pactfs-${name} COPYONLY)
+  install(PROGRAMS ${recipe} DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME pactfs-${name})
+endforeach()
