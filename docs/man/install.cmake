@@ -14,9 +14,11 @@ foreach(manual ${manuals})
   set(file ${PROJECT_BINARY_DIR}/man/${manual})
   add_custom_command(
     OUTPUT ${file}
-    BYPRODUCTS ${file}.md
+    BYPRODUCTS ${file}.md ${file}.roff
     COMMAND ${AWK} -v manual=${manual} -v release=${PROJECT_VERSION} -f man/join.awk man/contents > ${file}.md
-    COMMAND ${LOWDOWN} -s -Tman --out-no-smarty --parse-no-super --parse-no-autolink -o ${file} ${file}.md
+    COMMAND ${LOWDOWN} -s -Tman --out-no-smarty --parse-no-super --parse-no-autolink -o ${file}.roff ${file}.md
+    # A terminal does not show the font for code, so code becomes bold.
+    COMMAND sed -E [[s/\\f(C|\(C[RI])/\\fB/g]] ${file}.roff > ${file}
     DEPENDS ${markdown} ${docs}/man/contents ${docs}/man/join.awk
     WORKING_DIRECTORY ${docs}
     VERBATIM)

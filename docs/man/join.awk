@@ -46,7 +46,7 @@ function without_links(line, page,    done, part) {
 
 # Returns a table's row as an item of a list. Row 1 has the names of the columns, and row 2 has only dashes.
 function item(line, row,    cell, count, text, i) {
-    gsub(/<br>/, ", ", line)
+    gsub(/(<br>)+/, ", ", line)
     count = split(line, cell, / ?\| ?/) - 1
     match(line, /^ */)
     text = substr(line, 1, RLENGTH)

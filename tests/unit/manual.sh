@@ -15,7 +15,7 @@ fault() {
 
 man=$build/man
 # A page has no date, so that each build gives the same bytes.
-warnings=$(mandoc -T lint -W warning "$man"/*.[178] 2>&1 | grep -vE '(cannot parse|missing) date') && fault "mandoc warns: $warnings"
+warnings=$(mandoc -T lint -W warning "$man"/*.[178] 2>&1 | grep -vE 'cannot parse date') && fault "mandoc warns: $warnings"
 ! grep -E '^\.TH.*[0-9]{4}' "$man"/*.[178] || fault "a page has a date"
 ! grep -E '\]\(|<!--|\| --- \|' "$man"/*.[178] || fault "a page has remains of Markdown"
 if command -v groff >/dev/null; then # man-db, which most people read them with, uses it

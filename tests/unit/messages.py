@@ -24,7 +24,7 @@ def text_of(source):
 
 def quotes_of(page):
     cells = re.findall(r'^(?:> |\| )(`.*?`)(?:$| \| )', page.split('\n## Symptoms')[1], re.M)
-    return [quote.strip('`') for cell in cells for quote in cell.split('<br>')]
+    return [quote.strip('`') for cell in cells for quote in cell.split('<br><br>')]
 
 
 def is_quoted(quote, text):

@@ -19,7 +19,7 @@ check "the manual is installed" diff -r -x man "$(dirname "$0")/../../../docs" "
 for page in man1/pactctl.1 man7/pactfs-{operations,semantics,zookeeper}.7 man8/pact{d,fs}.8; do
     check "$page is installed" grep -q '^\.TH' "$prefix/share/man/$page"
 done
-start_embedded "$WORK/mnt"
+DATA=$WORK/embedded start_embedded "$WORK/mnt"
 check "a recipe runs by name" env PATH="$prefix/bin:$PATH" pactfs-priority-queue "$WORK/mnt/queue" put 0 <<<first
 check "a recipe runs among the examples" "$prefix/share/doc/pactfs/examples/priority-queue" "$WORK/mnt/queue" put 1 <<<second
 stop_mount "$WORK/mnt"
