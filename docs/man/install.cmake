@@ -17,9 +17,8 @@ foreach(manual ${manuals})
     BYPRODUCTS ${file}.md ${file}.roff
     COMMAND ${AWK} -v manual=${manual} -v release=${PROJECT_VERSION} -f man/join.awk man/contents > ${file}.md
     COMMAND ${LOWDOWN} -s -Tman --out-no-smarty --parse-no-super --parse-no-autolink -o ${file}.roff ${file}.md
-    # A terminal does not show the font for code, so code becomes bold.
-    COMMAND sed -E [[s/\\f(C|\(C[RI])/\\fB/g]] ${file}.roff > ${file}
-    DEPENDS ${markdown} ${docs}/man/contents ${docs}/man/join.awk
+    COMMAND sed -E -z -f man/tidy.sed ${file}.roff > ${file}
+    DEPENDS ${markdown} ${docs}/man/contents ${docs}/man/join.awk ${docs}/man/tidy.sed
     WORKING_DIRECTORY ${docs}
     VERBATIM)
   list(APPEND manual_files ${file})

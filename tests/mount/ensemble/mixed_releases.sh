@@ -13,7 +13,7 @@ new() { "$@"; }
 upgrade() { stop_replica "$1" && start_replica "$1" && eventually all_follow; }
 has_switched() { ctl --json status | grep '"state_version":16'; }
 daily_work() {
-    echo $RANDOM >site/file
+    echo "$RANDOM" >site/file
     ctl apply site /site && ctl set /site/file x && ctl get /site/file && ctl lock /lock true && ctl status && ctl log /site &&
         ctl export /site site.tar
 }

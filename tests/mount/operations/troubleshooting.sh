@@ -20,7 +20,7 @@ mount -t tmpfs -o size=48m none "$WORK/data-3" && MOUNT_PIDS[$WORK/data-3]='' # 
 start_ensemble 3 --log-level warn --log-level info
 eventually all_follow || fail "the ensemble does not begin"
 logs_quote "$log" 'is given twice'
-start_mount "$m" -o session_timeout=9s,session_timeout=4s,noatime,atime
+start_mount "$m" -o session_timeout=9s,session_timeout=4s,commit=1h,noatime,atime
 logs_quote "$m.log" 'only the last one counts'
 logs_quote "$m.log" 'is given too'
 cd "$m" || exit
@@ -49,6 +49,10 @@ gives ECANCELED calls 'fd = os.open(".pact/txn", os.O_RDWR); os.write(fd, b"crea
 logs_quote "$m.log" 'wrote a transaction'
 echo 'nodes 5 bytes 10' >small/.pact/quota
 gives EDQUOT cp /etc/passwd small
+export PACTFS_SERVERS=$SERVERS PACTFS_KEY=$KEYS/mount.key
+gives EIO calls 'os.write(os.open("file", os.O_WRONLY), bytes(5000)); os.system("$PACT_BIN/pactctl limits file=4K")
+txn = os.open(".pact/txn", os.O_RDWR); os.write(txn, b"create late\n"); os.read(txn, 999); os.read(txn, 999)'
+ctl limits file=default >/dev/null
 gives EDEADLK calls 'held = open("file", "a"); ready, tell = os.pipe(); fcntl.lockf(held, fcntl.LOCK_EX, 1, 0)
 if child := os.fork(): os.read(ready, 1)
 else: fcntl.lockf(held, fcntl.LOCK_EX, 1, 1); os.write(tell, b"x")
