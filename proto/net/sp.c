@@ -189,11 +189,9 @@ void sp_route_address(const struct sp *sp, const struct route *route, char *to, 
 {
     static const char mapped[] = "::ffff:"; /* A listener at [::] sees an IPv4 address in this form. */
     struct connection *connection;
-    struct sockaddr_storage at;
-    socklen_t len = sizeof at;
     HASH_FIND(hh, sp->connections, route->at, SP_ID_BYTES, connection);
-    if (connection == NULL || getpeername(connection->fd, (struct sockaddr *)&at, &len) != 0 ||
-        getnameinfo((struct sockaddr *)&at, len, to, (socklen_t)cap, NULL, 0, NI_NUMERICHOST) != 0)
+    if (connection == NULL || getnameinfo((struct sockaddr *)&connection->peer, sizeof connection->peer, to,
+                                          (socklen_t)cap, NULL, 0, NI_NUMERICHOST) != 0)
         *to = '\0';
     if (strncmp(to, mapped, strlen(mapped)) == 0)
         memmove(to, to + strlen(mapped), strlen(to) - strlen(mapped) + 1);
@@ -234,7 +232,8 @@ static void greet(const struct sp *sp, struct connection *connection)
 
 static bool accept_one(struct sp *sp, int listener)
 {
-    const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    struct sockaddr_in6 peer = {0};
+    const int fd = accept4(listener, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd < 0 && (errno == EMFILE || errno == ENFILE))
         reject_connection(sp, listener);
     if (fd < 0)
@@ -246,6 +245,7 @@ static bool accept_one(struct sp *sp, int listener)
     if (connection == NULL) {
         close(fd);
     } else {
+        connection->peer = peer;
         set_stranger(sp, connection, true);
         greet(sp, connection);
     }

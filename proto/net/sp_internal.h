@@ -5,6 +5,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/net/sp.h"
 
+#include <netinet/in.h>
 #include <sys/epoll.h>
 
 enum {
@@ -35,6 +36,7 @@ struct connection {
     size_t unsent_len, unsent_room;
     UT_hash_handle hh;
     struct connection *prev, *next; /* among the strangers */
+    struct sockaddr_in6 peer;       /* It also holds an IPv4 address. getpeername(2) fails after a reset. */
 };
 
 struct listener {

@@ -171,4 +171,5 @@ refused 'has no header' raw 0000000100
 refused 'a frame claims' raw 7fffffff
 check "a TLS client is refused" not openssl s_client -connect "127.0.0.1:$port" </dev/null
 logs_quote "$log" 'speaks TLS'
+check "each refusal names an address" not grep -F "(from )" "$WORK"/replica-*.log
 finish
