@@ -39,7 +39,7 @@ for page in "$man"/{pactd.8,pactfs.8,pactctl.1}; do
 done
 # These pages also show options of other programs, such as cmake and docker.
 foreign='README|install|containers|tour|configuration|recipes|from-etcd|attributes'
-helps+=' --now --absolute-names --only-values' # systemctl and getfattr
+helps+=' --now --absolute-names --only-values --remove --purge' # systemctl, getfattr and dpkg
 for page in docs/*.md docs/reference/*.md; do
     [[ ! $page =~ /($foreign)\.md ]] || continue
     while read -r option; do

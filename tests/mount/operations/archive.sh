@@ -29,14 +29,12 @@ for program in pactd pactfs pactctl; do
 done
 
 echo "# Debian 11"
-# The first line stands for the quickstart, which needs the sources.
 console() { sed -n '/^```console/,/^```$/ { /^```/!p }' "$SOURCES/README.md"; }
-{ echo 'mkdir /mnt/pact; pactfs embedded:/var/lib/pactfs/quickstart /mnt/pact' && console | sed -n 's/^\$ //p'; } >"$root/src/commands"
+{ grep -oP '\x60\Kmkdir /mnt/pact;[^\x60]*' "$SOURCES/README.md" && console | sed -n 's/^\$ //p'; } >"$root/src/commands"
 console | grep -v '^\$ ' >"$root/src/expected"
 cat >"$root/src/first_look" <<'END'
 mount -t tmpfs -o mode=777 none /mnt
 mount -t tmpfs -o mode=777 none /var/lib
-mkdir -m 777 /var/lib/pactfs
 mknod -m 666 /var/lib/fuse c 10 229
 mount --bind /var/lib/fuse /dev/fuse
 PATH="/src/an archive/bin:$PATH" timeout 300 setpriv --reuid "$1" --regid "$1" --clear-groups bash /src/commands >/var/lib/output || :

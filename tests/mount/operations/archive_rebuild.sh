@@ -9,8 +9,7 @@ mkdir "$WORK/other copy"
 umask 077
 tar -c -C "$SOURCES" --exclude=./build --exclude=./.git . | tar -x --touch --no-same-permissions -C "$WORK/other copy"
 cd "$WORK/other copy" || fail "no copy"
-check "the copy is built" env TZ=Asia/Tokyo .package/archive
+check "the manual's commands build the copy" env TZ=Asia/Tokyo sh -ec "$(example install.md .package/sources)"
 check "both archives have the same bytes" cmp "$ARCHIVE" build/*.tar.xz
-check "the libraries' sources are collected" .package/sources build/*.tar.xz
 check "libfuse's source is among them" grep 'fuse3_.*orig' <(tar -tf build/*-sources.tar)
 finish

@@ -15,8 +15,6 @@
 . "$(dirname "$0")/nspawn.common"
 SOURCES=$(dirname "$0")/../../..
 
-# The hosts a to e of the documents are hosts 1 to 5.
-ssh() { on "$(tr abcde 12345 <<<"$1")" sh -c "cd /root && ${*:2}"; }
 readme_commands() {
     local commands
     commands=$(awk '/^## /{ section = /^## Three hosts/ } /^```/{ code = /sh$/; block += section && code; next }
@@ -37,21 +35,6 @@ has_left() {
         [[ $(on "$1" systemctl show --value --property ActiveState,UnitFileState pactd pactfs@mnt-pact | xargs) == \
             'inactive disabled inactive disabled' ]]
 }
-
-# The writer notes each number after its file has been closed without an error.
-start_writer() {
-    put 4 /root/writer <<'END_OF_SCRIPT'
-for i in $(seq 100000); do
-    echo "$i" | dd of="/mnt/pact/written/$i" status=none && echo "$i" >>/root/acknowledged
-    sleep 0.05
-done
-END_OF_SCRIPT
-    on 4 sh -c 'mkdir /mnt/pact/written && : >/root/acknowledged && systemd-run --quiet --unit writer sh /root/writer'
-}
-acknowledged() { wc -l <"$(disk 4)/root/acknowledged"; }
-has_written_after() { (($(acknowledged) > $1 + 1)); }
-writer_goes_on() { check "the writer goes on $1" eventually has_written_after "$(acknowledged)"; }
-has_all_writes() { ! comm -23 <(sort "$(disk 4)/root/acknowledged") <(on "$1" sh -c 'cat /mnt/pact/written/*' | sort) | grep .; }
 
 # replace OLD NEW INVITER, as letters
 replace() {
@@ -75,8 +58,7 @@ lose_power() {
     for h in 3 2; do check "without the founder, the application runs on host $h" eventually unit_is $h app active; done
     boot 1
     check "the application runs on host 1" eventually unit_is 1 app active
-    check "the manual has the same commands" diff <(example cluster.md 'pactctl init') <(grep '^ssh a pactctl' "$SOURCES/README.md")
-check "the cluster has three voting members again" eventually have_votes 1 2 3
+    check "the cluster has three voting members again" eventually have_votes 1 2 3
     for h in 1 2 3; do
         check "the application of host $h has read its configuration" app_has $h first
         check "the bare directory of host $h is empty" bare_directory_is_empty $h
@@ -98,6 +80,7 @@ for h in 1 2 3 4 5; do
 done
 
 stage "the first day"
+for h in 1 2 3 4 5; do on $h sh -c "cd /root && $(example install.md 'apt-get install')" >/dev/null; done
 check "the README's commands make a cluster" readme_commands || finish
 check "the manual has the same commands" diff <(example cluster.md 'pactctl init') <(grep '^ssh a pactctl' "$SOURCES/README.md")
 check "the cluster has three voting members" have_votes 1 2 3
@@ -115,7 +98,6 @@ check "a user of host 2 writes the configuration" eventually on 2 sh -c \
     'echo first | setpriv --reuid nobody --regid nogroup --clear-groups tee /mnt/pact/app/config'
 
 stage "two hosts that only mount"
-for h in 4 5; do on $h sh -c "cd /root && $(example install.md 'apt-get install')" >/dev/null; done
 before=$(state_of 4)
 on 4 systemctl --quiet mask pactd
 check "a join fails if its replica cannot start" not on 4 pactctl join - < <(ssh a pactctl invite --replica)

@@ -7,16 +7,7 @@
 # shellcheck source=tests/mount/operations/nspawn.common
 . "$(dirname "$0")/nspawn.common"
 
-# follow H PAGE TEXT: runs an example on a host. The test has edited the files already, so vi does nothing.
-follow() { check "host $1, $2: $3" on "$1" bash -ec "vi() { :; }; $(example "$2" "$3")"; }
-status_has() { on "$1" pactctl -s "10.0.0.$1:7181" status | grep -F "$2"; }
-
-find_released 07443086 || skip "$RELEASED"
-mkdir "$WORK/old"
-PACT_PACKAGE='' PACT_BIN=$RELEASED make_package "$WORK/old" >"$WORK/said" 2>&1 || fail "the package of 1.2.0 is not made"
-prepare_hosts
-in_image apt-get satisfy -y --no-install-recommends "$(dpkg-deb --field "$WORK"/old/*.deb Depends)" >"$WORK/said" 2>&1 ||
-    fail "the libraries of 1.2.0 are not installed"
+prepare_with_old_package
 "$RELEASED/pactctl" keygen "$WORK/keys" >/dev/null
 for h in 1 2 3; do
     new_host $h
