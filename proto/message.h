@@ -186,7 +186,7 @@ struct message_member {
     bool without_vote;          /* the list of members has it as an observer, or as one that is still joining */
     uint64_t tree_room_bytes;   /* the largest tree that its memory has room for; 0: not known */
     uint32_t slow;              /* a set of enum member_slow */
-    uint32_t delay_ms; /* for how long its work waits (replica/runtime/core/progress.h); 0 also if that is not known */
+    uint32_t delay_ms; /* for how long its work waits (replica/runtime/loop/progress.h); 0 also if that is not known */
 };
 
 /* What a replica offers to ZooKeeper's clients. */

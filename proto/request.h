@@ -622,7 +622,7 @@ struct request {
     };
 };
 
-/* How the stamps of entries relate to clocks. replica/runtime/core/timekeeper.h has the rules. */
+/* How the stamps of entries relate to clocks. replica/runtime/loop/timekeeper.h has the rules. */
 struct time_base {
     int64_t offset_ns;     /* an entry's date is its stamp plus this */
     uint64_t boot;         /* identifies the current boot of the leader's host; 0 if unknown */

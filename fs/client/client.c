@@ -11,8 +11,8 @@
 
 #include "fs/client/client_internal.h"
 #include "fs/client/client_turn.h"
-#include "fs/client/learner/learner_handover.h"
 #include "fs/client/ranked_lock.h"
+#include "fs/client/session/learner_handover.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "replica/state/apply/apply.h"

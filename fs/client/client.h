@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "fs/client/diff/diff.h"
-#include "fs/client/learner/learner_types.h"
+#include "fs/client/session/learner_types.h"
 #include "proto/message.h"
 #include "proto/net/link/link.h"
 #include "replica/state/state.h"

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "fs/client/client_internal.h"
-#include "fs/client/learner/learner_handover.h"
+#include "fs/client/session/learner_handover.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
 

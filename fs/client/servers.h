@@ -2,7 +2,7 @@
 #ifndef PACT_SERVERS_H
 #define PACT_SERVERS_H
 
-#include "fs/client/learner/learner_types.h"
+#include "fs/client/session/learner_types.h"
 #include "proto/base/limits.h"
 #include "proto/message.h"
 

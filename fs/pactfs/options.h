@@ -2,7 +2,7 @@
 #ifndef PACT_PACTFS_OPTIONS_H
 #define PACT_PACTFS_OPTIONS_H
 
-#include "fs/mount/session/start.h"
+#include "fs/mount/worker/start.h"
 #include "replica/runtime/embedded.h"
 
 enum {

@@ -313,7 +313,7 @@
 #define LIMIT_LOSSES          65536u /* closed files whose next fsync has to report a lost write */
 #define LIMIT_LOSS_LINES      32u    /* lost writes that the log names within LOSS_LINES_MS */
 #define LOSS_LINES_MS         10000u
-/* One thread serves a program that keeps the mount busy (fs/mount/session/readers.h). */
+/* One thread serves a program that keeps the mount busy (fs/mount/worker/readers.h). */
 #define BUSY_POLL_POLL_US     50u /* how long that thread polls after each reply */
 #define BUSY_POLL_WATCH_MS    4u  /* the other threads look this often whether it makes progress */
 #define BUSY_POLL_REST_MS     20u /* the pause after busy polling has ended */

@@ -2,7 +2,7 @@
 #ifndef PACT_OPTIONS_H
 #define PACT_OPTIONS_H
 
-#include "replica/runtime/core/options.h"
+#include "replica/runtime/loop/options.h"
 
 enum { HOST_BYTES = 256, HOST_PORT_BYTES = HOST_BYTES + 44 }; /* including the NUL */
 enum { ENSEMBLE_MAX = LIMIT_ENSEMBLE, SILENCE_MIN_MS = 50, SILENCE_MAX_MS = 30000 };

@@ -9,7 +9,7 @@
 #ifndef PACT_EMBEDDED_H
 #define PACT_EMBEDDED_H
 
-#include "replica/runtime/core/options.h"
+#include "replica/runtime/loop/options.h"
 
 struct embedded;
 

@@ -4,7 +4,7 @@
 #ifndef PACT_REPLICA_H
 #define PACT_REPLICA_H
 
-#include "replica/runtime/core/options.h"
+#include "replica/runtime/loop/options.h"
 
 struct replica;
 

@@ -205,7 +205,7 @@ void zab_snapshot_begun(struct zab *zab, uint32_t peer, uint64_t zxid, struct za
 /* --- slow disks and links (slowness.c). The caller measures them --- */
 
 struct zab_progress {
-    uint32_t delay_ms;   /* for how long this replica's work waits (replica/runtime/core/progress.h) */
+    uint32_t delay_ms;   /* for how long this replica's work waits (replica/runtime/loop/progress.h) */
     uint64_t sync_ms;    /* the time of its last sync, or of the present one if that is longer already */
     uint64_t syncing_ms; /* for how long the present sync has lasted; 0: there is none */
 };

@@ -19,7 +19,7 @@ endfunction()
 # The simulator's objects define what they replace (clocks, links, libuv), so the linker takes those files of the
 # product's libraries no more. They are objects, not an archive, so that they come first.
 add_library(pact_sim OBJECT ${sim_sources} ${sim_disk})
-target_link_libraries(pact_sim PUBLIC pact_replica pact_client pact_written)
+target_link_libraries(pact_sim PUBLIC pact_replica pact_client pact_buffer)
 sim_wrap(pact_sim INTERFACE ${sim_sources})
 
 add_executable(sim main.c)
@@ -81,7 +81,7 @@ endif()
 # in replica/ and fs/).
 file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replica/zab/*.c ${PROJECT_SOURCE_DIR}/replica/state/*.c
      ${PROJECT_SOURCE_DIR}/replica/state/*/*.c ${PROJECT_SOURCE_DIR}/replica/view/*.c
-     ${PROJECT_SOURCE_DIR}/fs/mount/written/*.c)
+     ${PROJECT_SOURCE_DIR}/fs/mount/buffer/*.c)
 file(GLOB plants CONFIGURE_DEPENDS plant*.c)
 add_executable(sim_planted ${plants} ${planted_sources} ${sim_sources} ${sim_disk})
 target_compile_definitions(sim_planted PRIVATE PACT_PLANT)

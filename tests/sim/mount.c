@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fs/client/client_turn.h"
-#include "fs/client/learner/learner_handover.h"
+#include "fs/client/session/learner_handover.h"
 #include "proto/base/memory.h"
 #include "replica/state/apply/changes.h"
 #include "replica/view/view_read.h"

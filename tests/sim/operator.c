@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "replica/backup/backup.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/apply/apply.h"
 #include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"

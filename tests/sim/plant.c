@@ -1,11 +1,11 @@
 /* The planted bugs of the runtime. Each wrapper does what the product does unless its bug is planted. */
 #include "tests/sim/plant.h"
 
-#include "fs/mount/written/plant.h"
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
+#include "fs/mount/buffer/plant.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/submit.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/zookeeper/zk.h"
 #include "replica/view/leaving.h"

@@ -1,7 +1,7 @@
 /* The hooks of the bugs that are planted in the client. */
 #include "tests/sim/plant.h"
 
-#include "fs/client/learner/learner_internal.h"
+#include "fs/client/session/learner_internal.h"
 #include "tests/sim/wrap.h"
 
 WRAP(learner_message);

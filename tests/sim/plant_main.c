@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/mount/written/plant.h"
+#include "fs/mount/buffer/plant.h"
 #include "proto/base/number.h"
 #include "replica/state/base/plant.h"
 #include "replica/view/plant_view.h"

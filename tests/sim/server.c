@@ -6,7 +6,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/replica.h"
 #include "tests/sim/members.h"
 #include "tests/sim/tcp.h"

@@ -9,7 +9,7 @@
 #ifndef PACT_SIM_SERVER_INTERNAL_H
 #define PACT_SIM_SERVER_INTERNAL_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 #include "tests/sim/check.h"
 #include "tests/sim/network.h"
 #include "tests/sim/plant.h"

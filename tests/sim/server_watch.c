@@ -3,10 +3,10 @@
  * committed. */
 #include "tests/sim/server_internal.h"
 
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/leader/predict.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/views.h"
 #include "tests/sim/wrap.h"
 #include "tests/support/error_name.h"

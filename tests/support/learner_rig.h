@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "fs/client/learner/learner.h"
+#include "fs/client/session/learner.h"
 
 enum { TIMEOUT_MS = 8000, OP_MS = 6000, SESSION = 77 };
 

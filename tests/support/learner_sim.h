@@ -9,7 +9,7 @@
 #ifndef PACT_TEST_LEARNER_SIM_H
 #define PACT_TEST_LEARNER_SIM_H
 
-#include "fs/client/learner/learner.h"
+#include "fs/client/session/learner.h"
 
 enum {
     SIM_REQUESTS = 120,

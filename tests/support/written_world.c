@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "fs/mount/written/request.h"
+#include "fs/mount/buffer/request.h"
 
 struct world world;
 struct written *const machine = &world.written;

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "fs/mount/written/machine.h"
+#include "fs/mount/buffer/machine.h"
 
 enum { FILES = 3, FDS = 6, CALLS = 8, FLIGHTS = 64, INTERVAL_MS = 1000 };
 enum { READ = 1, WRITE = 2, CREATE = 4, UNCONFIRMED = 8 };

@@ -17,7 +17,7 @@ from libraries import ROOT, folder_of, usable_folders
 LARGEST = 4
 # In each of these folders, more files work on one shared struct. A number here may fall, but should not rise.
 LARGER = {'replica/zab': 6, 'replica/state': 12, 'replica/view': 7, 'replica/runtime/ensemble': 9,
-          'fs/client/learner': 5, 'fs/client': 5}
+          'fs/client/session': 5, 'fs/client': 5}
 USABLE = usable_folders()
 
 

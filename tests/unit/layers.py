@@ -24,7 +24,7 @@ SHARED_WITH_FS = {
     'replica/runtime/embedded.h': 'pactfs can start a replica in its own process.',
 }
 # Pure folders include only system headers for types and memory.
-PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/learner', 'fs/mount/written')
+PURE_FOLDERS = ('replica/zab', 'replica/state', 'replica/view', 'fs/client/session', 'fs/mount/buffer')
 PURE_HEADERS = set('assert.h endian.h errno.h inttypes.h limits.h stdarg.h stdatomic.h stdbool.h stddef.h stdint.h stdio.h '
                    'stdlib.h string.h uthash.h utlist.h xxhash.h'.split())
 USABLE = usable_folders()
@@ -62,8 +62,8 @@ PLANTED = [
     {'replica/state/tree.c': '#include "replica/state/load/pager.h"'},
     {'replica/zab/vote.h': '#include "replica/state/state.h"'},
     {'replica/zk/watch/watches.c': '#include "replica/runtime/replica.h"'},
-    {'replica/runtime/core/stream.c': '#include "replica/runtime/mounts/attach.h"'},
-    {'fs/client/learner/learner.c': '#include <pthread.h>'},
+    {'replica/runtime/loop/stream.c': '#include "replica/runtime/mounts/attach.h"'},
+    {'fs/client/session/learner.c': '#include <pthread.h>'},
     {'fs/pactctl/main.c': '#include "replica/store/store.h"'},
     {'fs/mount/ops/open.c': '#include "replica/runtime/embedded.h"'},
     {'fs/mount/cache/cache.c': '#include "fs/mount/files/file.h"'},

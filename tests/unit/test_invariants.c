@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "fs/client/learner/learner_internal.h"
+#include "fs/client/session/learner_internal.h"
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/processes/fence_table.h"
 

@@ -2,7 +2,7 @@
  * way again under its own numbers, and whoever had asked finds what became of it by the tag. */
 #include <string.h>
 
-#include "fs/client/learner/learner_handover.h"
+#include "fs/client/session/learner_handover.h"
 #include "tests/support/learner_rig.h"
 
 static struct client_handover handover;

@@ -1,5 +1,5 @@
 /* How the client sends the parts of a large request, and that it never leaves a draft behind. */
-#include "fs/client/learner/learner_handover.h"
+#include "fs/client/session/learner_handover.h"
 #include "tests/support/learner_rig.h"
 
 _Static_assert(LIMIT_DRAFT_WINDOW == 2, "The tests expect two parts in flight.");

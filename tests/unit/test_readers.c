@@ -11,7 +11,7 @@
 #include <pthread.h>
 #include <sched.h>
 
-#include "fs/mount/session/readers.h"
+#include "fs/mount/worker/readers.h"
 #include "proto/base/limits.h"
 
 enum { PROGRAM = 100, OTHER = 200, KERNEL = 0, MANY = 1000, SOON_US = 10, LATE_US = 10 * BUSY_POLL_POLL_US, US = 1000 };

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "proto/base/limits.h"
-#include "replica/runtime/core/recent.h"
+#include "replica/runtime/loop/recent.h"
 
 static void push(struct recent *recent, uint64_t zxid, size_t len, uint64_t committed)
 {

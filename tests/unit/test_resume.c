@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
-#include "fs/mount/session/resend.h"
+#include "fs/mount/worker/resend.h"
 
 enum { BEFORE_5_17 = 16, INIT_BYTES = 64, RESEND_IN_FLAGS2 = 1 << (39 - 32) };
 

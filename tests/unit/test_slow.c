@@ -1,5 +1,5 @@
 /* A slow operation is logged at once. Further ones are logged at a limited rate. */
-#include "replica/runtime/core/slow.h"
+#include "replica/runtime/loop/slow.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

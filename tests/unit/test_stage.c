@@ -7,7 +7,7 @@
 /* cmocka needs the four above */
 #include <cmocka.h>
 
-#include "fs/mount/written/stage.h"
+#include "fs/mount/buffer/stage.h"
 #include "tests/support/seed.h"
 
 /* The stage committed on `current`: a new version. */

@@ -6,7 +6,7 @@
 /* cmocka needs those above */
 #include <cmocka.h>
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 #include "replica/state/snapshot.h"
 #include "tests/support/state_story.h"
 

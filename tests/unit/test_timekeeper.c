@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "replica/runtime/core/timekeeper.h"
+#include "replica/runtime/loop/timekeeper.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/state_story.h"

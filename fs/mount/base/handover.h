@@ -24,8 +24,8 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
-#include "fs/client/learner/learner_handover.h"
-#include "fs/mount/written/bookmark.h"
+#include "fs/client/session/learner_handover.h"
+#include "fs/mount/buffer/bookmark.h"
 
 enum {
     HANDOVER_INIT_BYTES = 256,
@@ -117,7 +117,7 @@ struct handover {
     bool resumable;          /* The kernel can resend calls. */
     bool expires_names;      /* The kernel can expire a name without dropping it. */
     _Atomic size_t init_len; /* 0 until the kernel has sent INIT. */
-    _Atomic bool early;      /* The mount has answered the kernel, but has not had a tree yet (session/early.h). */
+    _Atomic bool early;      /* The mount has answered the kernel, but has not had a tree yet (worker/early.h). */
     _Atomic uint64_t last_handle;
     struct handover_handle handles[LIMIT_HANDLES]; /* indexed by fh % LIMIT_HANDLES */
     struct handover_owned owned[HANDOVER_OWNED];

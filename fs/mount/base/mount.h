@@ -52,7 +52,7 @@ struct mount {
     struct record *record;         /* session and holders, for the next pactfs: record.h */
     struct ghosts *_Atomic ghosts; /* NULL until the mount answers */
     struct writeback *writeback;   /* the thread of timed commits: writeback.h */
-    _Atomic uint64_t staged_bytes; /* a copy of written.bytes (written/written.h) */
+    _Atomic uint64_t staged_bytes; /* a copy of written.bytes (buffer/written.h) */
     struct fdtables *fdtables;     /* descriptor tables of callers: fdtable.h */
     struct authors *authors;       /* command names of callers: author.h */
     struct turns *turns;

@@ -4,8 +4,8 @@
 #include <utlist.h>
 
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/buffer/written.h"
 #include "fs/mount/cache/inode_internal.h"
-#include "fs/mount/written/written.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 

@@ -1,4 +1,4 @@
-/* file.h - the open files of a mount: a table by inode, and the lock around their state machine (written/written.h).
+/* file.h - the open files of a mount: a table by inode, and the lock around their state machine (buffer/written.h).
  *
  * The functions are thread-safe. Nothing blocks under the lock. After inputs that may seal a version, the caller takes
  * the machine's outputs with commits_run (ops/commit/commit.h). */
@@ -8,8 +8,8 @@
 #include <uthash.h>
 
 #include "fs/mount/base/mount.h"
+#include "fs/mount/buffer/written.h"
 #include "fs/mount/files/unnamed_room.h"
-#include "fs/mount/written/written.h"
 
 struct files;
 

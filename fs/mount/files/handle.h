@@ -2,7 +2,7 @@
  *
  * An fh is a number that is never reused, not a pointer, so an unknown fh gives EBADF. A handle is locked while it is
  * used. A commit in flight holds a reference to it. What it reads and has written is the business of its descriptor in
- * the state machine (written/written.h). The handle adds what only FUSE and /proc know. */
+ * the state machine (buffer/written.h). The handle adds what only FUSE and /proc know. */
 #ifndef PACT_HANDLE_H
 #define PACT_HANDLE_H
 

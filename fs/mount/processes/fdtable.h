@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "fs/mount/written/family.h"
+#include "fs/mount/buffer/family.h"
 
 struct fdtable;
 struct fdtables;

@@ -6,13 +6,13 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/buffer/family.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence_table.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/inherited.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/processes/record.h"
-#include "fs/mount/written/family.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 

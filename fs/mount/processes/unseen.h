@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "fs/mount/written/family.h"
+#include "fs/mount/buffer/family.h"
 
 enum unseen { UNSEEN_PROCESS, UNSEEN_DESCRIPTORS, UNSEEN_CALL, UNSEEN_ANCESTORS, UNSEEN_KINDS };
 

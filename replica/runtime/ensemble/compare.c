@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "replica/runtime/core/runtime.h"
 #include "replica/runtime/leader/status.h"
+#include "replica/runtime/loop/runtime.h"
 
 enum compare_verdict compare_judge(size_t members, size_t same, size_t other, size_t unheard)
 {

@@ -8,15 +8,15 @@
 
 #include "proto/base/number.h"
 #include "proto/os/priority.h"
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/core/report_applied.h"
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
+#include "replica/runtime/loop/report_applied.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/state/apply/apply.h"
 

@@ -3,7 +3,7 @@
 #ifndef PACT_ENSEMBLE_H
 #define PACT_ENSEMBLE_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Passes the queued events to Zab and carries out its actions until the queue is empty. It is not reentrant. */
 void ensemble_run(struct replica *replica);

@@ -5,10 +5,10 @@
 
 #include "proto/base/number.h"
 #include "proto/os/priority.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/load/loader.h"
 
 enum { PIECE_BYTES = 4096, PAUSE_FIRST_MS = 4000, PAUSE_MOST_MS = 60000 };

@@ -2,7 +2,7 @@
 #ifndef PACT_KEY_FILE_H
 #define PACT_KEY_FILE_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Keeps the replica's keys in step with the file; links that use a removed key end. A file that is unreadable, or has
  * none of the keys in use, is reported and ignored, since it would cut this replica off. */

@@ -1,7 +1,7 @@
 /* Ends an adoption (--adopt) that has taken effect, and warns of one that has not. */
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/runtime/loop/pipeline.h"
 
 enum { DONE_TICKS = 2000 / TICK_MS }; /* A leader has had the time to log what it can. */
 

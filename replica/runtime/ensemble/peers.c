@@ -9,9 +9,6 @@
 
 #include "proto/base/memory.h"
 #include "proto/net/introduction.h"
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/clocks.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/roster.h"
@@ -19,6 +16,9 @@
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/submit.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/clocks.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/zookeeper/zk.h"
 

@@ -10,8 +10,8 @@
 #include "proto/base/memory.h"
 #include "proto/os/draft_file.h"
 #include "proto/os/replace_file.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/runtime/loop/pipeline.h"
 
 enum { RETRY_MS = 5000, FILE_BYTES = 3 * LIMIT_ENSEMBLE_BYTES };
 

@@ -6,8 +6,8 @@
 #ifndef PACT_SAVED_MEMBERS_H
 #define PACT_SAVED_MEMBERS_H
 
-#include "replica/runtime/core/options.h"
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/options.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Reads options->saved_members, once replica->configured_members is set. If the file has a list that counts,
  * options->members then has its voters and this replica, and borrows from the replica. Returns whether that is so. */

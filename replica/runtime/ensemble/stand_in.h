@@ -5,7 +5,7 @@
 #ifndef PACT_STAND_IN_H
 #define PACT_STAND_IN_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 struct stand_in;
 

@@ -2,7 +2,7 @@
 #ifndef PACT_ENSEMBLE_START_H
 #define PACT_ENSEMBLE_START_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Loads the snapshot and the log, and starts Zab with that history. On error, `text` says what is wrong. */
 int start_load(struct replica *replica, char *text, size_t text_len);

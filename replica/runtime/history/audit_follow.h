@@ -7,8 +7,8 @@
 #ifndef PACT_AUDIT_FOLLOW_H
 #define PACT_AUDIT_FOLLOW_H
 
-#include "replica/runtime/core/runtime.h"
 #include "replica/runtime/history/audit_page.h"
+#include "replica/runtime/loop/runtime.h"
 
 struct audit_follower;
 

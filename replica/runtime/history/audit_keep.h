@@ -10,7 +10,7 @@
 #ifndef PACT_AUDIT_KEEP_H
 #define PACT_AUDIT_KEEP_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Reads the file, or removes the file if span_ms is 0. Call it once the store is open, before the state is loaded. */
 void audit_keep_open(struct replica *replica, uint64_t span_ms);

@@ -10,11 +10,11 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/core/runtime.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
+#include "replica/runtime/loop/pipeline.h"
+#include "replica/runtime/loop/runtime.h"
 #include "replica/store/disk_wait.h"
 #include "replica/store/snapshot_due.h"
 

@@ -2,7 +2,7 @@
 #ifndef PACT_HISTORY_CHECKPOINT_H
 #define PACT_HISTORY_CHECKPOINT_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 void checkpoint_tick(struct replica *replica, uint64_t now_ms);
 void checkpoint_stop(struct replica *replica); /* Waits for the worker, and abandons an unfinished snapshot. */

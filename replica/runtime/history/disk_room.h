@@ -6,7 +6,7 @@
 #ifndef PACT_DISK_ROOM_H
 #define PACT_DISK_ROOM_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Estimates the size of a snapshot of the present tree. */
 uint64_t disk_room_snapshot_bytes(const struct replica *replica);

@@ -8,11 +8,11 @@
 
 #include "proto/base/memory.h"
 #include "proto/os/process_memory.h"
-#include "replica/runtime/core/clocks.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/audit_trail.h"
 #include "replica/runtime/history/past_scratch.h"
+#include "replica/runtime/loop/clocks.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/load/excerpt.h"
 #include "replica/state/load/loader.h"

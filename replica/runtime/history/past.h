@@ -15,7 +15,7 @@
 #define PACT_PAST_H
 
 #include "proto/query.h"
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 struct past;
 

@@ -5,7 +5,7 @@
 #ifndef PACT_RESTORE_H
 #define PACT_RESTORE_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /*
  * A restore waits this long for a member that has data. The wait also puts its epoch above that of a restore that ran

@@ -4,7 +4,7 @@
 #ifndef PACT_HTTP_H
 #define PACT_HTTP_H
 
-#include "replica/runtime/core/options.h"
+#include "replica/runtime/loop/options.h"
 
 /* Implements `open_http` of struct replica_options. Returns ERR_OK, or an error with a message in `text`. */
 int http_open(struct replica *replica, const struct replica_options *options, char *text, size_t text_len);

@@ -4,10 +4,10 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "replica/runtime/core/clocks.h"
 #include "replica/runtime/http/usage.h"
 #include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/tree_room.h"
+#include "replica/runtime/loop/clocks.h"
 #include "replica/runtime/zookeeper/zk.h"
 #include "replica/state/access/credentials.h"
 #include "replica/zk/words.h"

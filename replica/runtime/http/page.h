@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* A sample holds the counters at one moment. */
 struct page_sample {

@@ -2,7 +2,7 @@
 #ifndef PACT_USAGE_H
 #define PACT_USAGE_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 struct usage {
     uint64_t disk_size_bytes;    /* the size of the filesystem with the data directory; 0 if unknown */

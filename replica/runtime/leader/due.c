@@ -2,8 +2,8 @@
 
 #include <inttypes.h>
 
-#include "replica/runtime/core/clocks.h"
-#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/loop/clocks.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/apply/apply.h"
 
 /* A scan is slow if many znodes expire at about the same time, and then runs less often. */

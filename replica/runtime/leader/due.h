@@ -2,7 +2,7 @@
 #ifndef PACT_LEADER_DUE_H
 #define PACT_LEADER_DUE_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Proposes the deletion of znodes whose TTL has expired, and of empty containers. */
 void due_run(struct replica *replica, uint64_t now_ms);

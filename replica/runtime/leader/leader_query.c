@@ -5,7 +5,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "replica/runtime/core/attachment.h"
+#include "replica/runtime/loop/attachment.h"
 
 /* A mount has one heartbeat and one attach under way, at most LIMIT_SYNCS syncs and LIMIT_QUERIES queries; a follower
  * sends one query of each kind per turn. Beyond this limit a query is dropped, which its sender tolerates. */

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/core/report_applied.h"
+#include "replica/runtime/loop/pipeline.h"
+#include "replica/runtime/loop/report_applied.h"
 #include "replica/state/access/access.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"

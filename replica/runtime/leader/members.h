@@ -4,8 +4,8 @@
 #ifndef PACT_MEMBERS_H
 #define PACT_MEMBERS_H
 
-#include "replica/runtime/core/options.h"
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/options.h"
+#include "replica/runtime/loop/runtime.h"
 #include "replica/state/base/membership.h"
 
 /* Returns whether --ensemble gives this replica a port for peers. */

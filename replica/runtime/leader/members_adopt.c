@@ -3,8 +3,8 @@
  * log the new list. */
 #include <string.h>
 
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members_internal.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/apply/apply.h"
 
 static bool read_logged(const struct replica *replica, struct membership *members)

@@ -10,7 +10,7 @@
 #ifndef PACT_PREDICT_H
 #define PACT_PREDICT_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 enum prediction {
     PREDICT_NOTHING, /* The request itself must be logged. */

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/tree_limit.h"
 
 enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at each tick. */

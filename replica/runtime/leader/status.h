@@ -2,7 +2,7 @@
 #ifndef PACT_LEADER_STATUS_H
 #define PACT_LEADER_STATUS_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Fills in the answer to STATUS, which borrows from the replica and from `members` (MEMBERS_MAX elements). */
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message);

@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/predict.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/apply/apply.h"
 
 /* Returns whether only the replicas themselves may request this operation. */

@@ -2,7 +2,7 @@
 #ifndef PACT_SUBMIT_H
 #define PACT_SUBMIT_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Submits a request of a local mount (`attachment` is set), a local ZooKeeper client (neither is set) or a follower
  * (`peer` is set). The leader proposes it if its number is the next; a follower forwards it. Without a leader it is

@@ -5,7 +5,7 @@
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
 #include "proto/os/memory_watch.h"
-#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/loop/pipeline.h"
 
 enum {
     RECENT_SHARE = 16, /* the log in memory takes at most this part of the memory */

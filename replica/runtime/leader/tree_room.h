@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 #include "replica/state/tree_limit.h"
 
 /* Starts to watch the process's memory. This comes before the tree is loaded, which may exhaust the memory. */

@@ -6,13 +6,13 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/core/report_applied.h"
 #include "replica/runtime/history/past.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/status.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
+#include "replica/runtime/loop/report_applied.h"
 #include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/queries.h"

@@ -2,7 +2,7 @@
 #ifndef PACT_ATTACH_H
 #define PACT_ATTACH_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Returns the port's callbacks, which create and end attachments and handle their messages. */
 struct port_events messages_events(struct replica *replica);

@@ -2,9 +2,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/history/past.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/state/access/access.h"
 #include "replica/state/principal.h"

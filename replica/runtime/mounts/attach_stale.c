@@ -1,6 +1,6 @@
 /* Gives `pactctl backup --stale` the tree of a replica that has no leader. */
-#include "replica/runtime/core/attachment.h"
 #include "replica/runtime/leader/status.h"
+#include "replica/runtime/loop/attachment.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/mounts/principals.h"
 #include "replica/state/principal.h"

@@ -4,8 +4,8 @@
 
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply.h"
 

@@ -3,7 +3,7 @@
 #ifndef PACT_RUNTIME_HOSTS_H
 #define PACT_RUNTIME_HOSTS_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Proposes a CREDENTIAL_SEEN if the state has another host for the attachment's session, or another address or version
  * for that host. Call it when a session has attached, and again under each new leader. */

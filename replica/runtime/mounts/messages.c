@@ -2,13 +2,13 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/core/removed.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/submit.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
+#include "replica/runtime/loop/removed.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/principals.h"

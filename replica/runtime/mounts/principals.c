@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <utlist.h>
 
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/hosts.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/state/access/access.h"

@@ -3,7 +3,7 @@
 #ifndef PACT_PRINCIPALS_H
 #define PACT_PRINCIPALS_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Implements port_events.key: judges the key of that name. */
 int principals_find_key(const struct replica *replica, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);

@@ -5,11 +5,11 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/history/audit_follow.h"
 #include "replica/runtime/history/past.h"
 #include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/view/query_result.h"
 
 /* A client that waits for an earlier state gets a keepalive this often, and one that follows gets an empty page. */

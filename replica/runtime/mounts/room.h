@@ -2,7 +2,7 @@
 #ifndef PACT_ROOM_H
 #define PACT_ROOM_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Returns whether there is room for another link with the key of this name, and reports a refusal in the log. */
 bool room_for_link(struct replica *replica, uint64_t key);

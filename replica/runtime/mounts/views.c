@@ -4,9 +4,9 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "replica/runtime/core/attachment.h"
-#include "replica/runtime/core/pipeline.h"
-#include "replica/runtime/core/removed.h"
+#include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/pipeline.h"
+#include "replica/runtime/loop/removed.h"
 #include "replica/state/access/access.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"

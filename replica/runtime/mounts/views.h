@@ -2,7 +2,7 @@
 #ifndef PACT_VIEWS_H
 #define PACT_VIEWS_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* Fetched content is queued on a link only up to this much, because later results wait behind it. */
 enum { VIEWS_PIECES_AHEAD_BYTES = LIMIT_CREDIT_BYTES + SUBSCRIBER_PIECE_BYTES };

@@ -8,10 +8,10 @@
 
 #include "proto/base/memory.h"
 #include "proto/net/address.h"
-#include "replica/runtime/core/options.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
+#include "replica/runtime/loop/options.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/zk/port/port_tls.h"
 #include "replica/zk/quota.h"

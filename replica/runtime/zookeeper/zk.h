@@ -7,7 +7,7 @@
 #ifndef PACT_REPLICA_ZK_H
 #define PACT_REPLICA_ZK_H
 
-#include "replica/runtime/core/runtime.h"
+#include "replica/runtime/loop/runtime.h"
 
 /* replica->zookeeper.server may be NULL in all these functions; there are no clients then. */
 struct replica_zookeeper;

@@ -8,9 +8,9 @@
 #include <utlist.h>
 
 #include "proto/base/memory.h"
-#include "replica/runtime/core/pipeline.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/submit.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/state/apply/changes.h"
 #include "replica/zk/refusal.h"

@@ -1,4 +1,4 @@
-/* files.h - programs that use open files, through the product's state machine (fs/mount/written) and client.
+/* files.h - programs that use open files, through the product's state machine (fs/mount/buffer) and client.
  *
  *   host.c      a mount's worker: it gives the machine its inputs and submits its commits, as fs/mount/files does
  *   calls.c     system calls, as fs/mount/ops passes them to the machine

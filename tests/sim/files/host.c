@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#include "fs/mount/written/request.h"
+#include "fs/mount/buffer/request.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "replica/state/apply/changes.h"

@@ -2,7 +2,7 @@
 #ifndef PACT_SIM_HOST_H
 #define PACT_SIM_HOST_H
 
-#include "fs/mount/written/written.h"
+#include "fs/mount/buffer/written.h"
 #include "tests/sim/files/calls.h"
 #include "tests/sim/mount.h"
 

@@ -1,4 +1,4 @@
-/* commit.h - carries out the outputs of the state machine of open files (written/written.h): it submits the commits,
+/* commit.h - carries out the outputs of the state machine of open files (buffer/written.h): it submits the commits,
  * and lets the calls go on that have waited for them. */
 #ifndef PACT_COMMIT_H
 #define PACT_COMMIT_H

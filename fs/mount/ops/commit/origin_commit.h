@@ -6,8 +6,8 @@
 #ifndef PACT_ORIGIN_COMMIT_H
 #define PACT_ORIGIN_COMMIT_H
 
+#include "fs/mount/buffer/request.h"
 #include "fs/mount/ops/common/call.h"
-#include "fs/mount/written/request.h"
 
 /* Works like call_submit for the commit of call->handle, which has an origin, and takes over what *ops owns. call->copy
  * is the written_commit. If the commit only `probes`, its write is sent only to publish a file that had to be created.

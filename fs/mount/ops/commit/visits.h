@@ -1,4 +1,4 @@
-/* visits.h - holds the calls that wait for another process's rewrite (struct visit in written/written.h).
+/* visits.h - holds the calls that wait for another process's rewrite (struct visit in buffer/written.h).
  *
  * Such a call occupies no thread and no lock. It goes on in the thread of writeback.h, after QUEUE_WAIT_MS at the
  * latest. A local disk never answers open(2), stat(2) or read(2) with EINTR. So a signal ends the wait only if it kills

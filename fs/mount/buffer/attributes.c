@@ -1,0 +1,107 @@
+/* Decides which size and attributes a call and the kernel get. */
+#include <utlist.h>
+
+#include "fs/mount/buffer/pending.h"
+#include "fs/mount/buffer/reader.h"
+#include "fs/mount/buffer/states.h"
+#include "proto/base/number.h"
+
+static void show_version(const struct pending_version *version, struct node_stat *stat)
+{
+    const struct op_set_attr *attr = &version->attr;
+    const uint32_t set_id = attr->mask & ATTR_MODE ? attr->mode : stat->mode;
+    if (version->mtime_ns && stat->atime_ns == stat->mtime_ns)
+        stat->atime_ns = version->mtime_ns;
+    stat->mtime_ns = attr->mask & ATTR_MTIME ? attr->mtime_ns : version->mtime_ns ? version->mtime_ns : stat->mtime_ns;
+    stat->atime_ns = attr->mask & ATTR_ATIME ? attr->atime_ns : stat->atime_ns;
+    stat->ctime_ns = version->ctime_ns ? version->ctime_ns : stat->ctime_ns;
+    stat->mode = version->clears_set_id ? written_without_set_id(set_id) : set_id;
+    stat->uid = attr->mask & ATTR_UID ? attr->uid : stat->uid;
+    stat->gid = attr->mask & ATTR_GID ? attr->gid : stat->gid;
+}
+
+bool written_stat(struct written_file *file, struct node_stat *stat)
+{
+    const struct pending_version *version;
+    bool differs = file_has_no_name(file->committed.state);
+    DL_FOREACH(file->versions, version)
+    {
+        if (!version->writer_count)
+            continue;
+        show_version(version, stat);
+        differs = true;
+    }
+    if (differs)
+        stat->size = data_size(generation_newest(file).data);
+    return differs;
+}
+
+bool written_has_keeper(struct written *written, struct written_file *file)
+{
+    static const struct family nobody;
+    struct descriptor *descriptor;
+    DL_FOREACH((file->versions || file->behind ? file->descriptors : NULL), descriptor)
+    {
+        if (reader_catch_up(written, descriptor, &nobody))
+            return true;
+    }
+    return false;
+}
+
+/* A reader that has read all of its version is a follower or a poller, and must learn of the next version. */
+static bool is_at_end(const struct bookmark *bookmark, uint64_t position)
+{
+    return position >= bookmark->size || (!position && bookmark->progress >= PROGRESS_AT_END);
+}
+
+/* After a lock, a reader that stands at offset 0 is about to read the newest version. */
+int written_fstat(struct written *written, struct descriptor *descriptor, struct visit *visit, uint64_t position,
+                  struct node_stat *stat)
+{
+    struct bookmark *bookmark = descriptor->bookmark;
+    const bool keeps = reader_catch_up(written, descriptor, &visit->family), at_end = is_at_end(bookmark, position);
+    if (reader_is_older(descriptor) && !at_end &&
+        (position || !reader_has_named(written, descriptor, &visit->family))) {
+        stat->size = bookmark->size;
+        stat->mtime_ns = descriptor->kept_mtime_ns ? descriptor->kept_mtime_ns : stat->mtime_ns;
+        return ERR_OK;
+    }
+    visit->kind = VISIT_LOOKS;
+    if (reader_must_wait(written, descriptor, visit))
+        return ERR_BUSY;
+    if (keeps && at_end)
+        progress_enter(descriptor, PROGRESS_TOLD);
+    return ERR_OK;
+}
+
+uint64_t written_end(struct written *written, struct descriptor *descriptor, const struct family *family)
+{
+    struct node_stat stat = {.size = data_size(generation_newest(descriptor->file).data)};
+    if (reader_is_older(descriptor) && written->locked_at > descriptor->read_at && !pending_buffer(descriptor->file))
+        reader_move_on(written, descriptor);
+    (void)written_fstat(written, descriptor, &(struct visit){.family = *family}, 0, &stat);
+    return stat.size;
+}
+
+/* The kernel ends a copy at its own size without asking. So that size must reach as far as any open descriptor may
+ * read, for a copy of an old version must come to the mount to be refused. But the size must be exact while the pages
+ * serve another descriptor. The ancestors of a writer need the exact size too, because the kernel derives the offset
+ * after an append from that size. The version before a killed writer's comes back without a call that could wait. */
+uint64_t written_kernel_size(struct written_file *file)
+{
+    const struct descriptor *descriptor;
+    uint64_t needed = 0;
+    bool must_be_exact = false;
+    DL_FOREACH((file->versions || file->behind ? file->descriptors : NULL), descriptor)
+    {
+        const struct bookmark *bookmark = descriptor->bookmark;
+        const bool is_older = reader_is_older(descriptor);
+        must_be_exact |= descriptor->paged && !is_older;
+        if (is_older && bookmark->progress < PROGRESS_PAST_END && !bookmark->replaced_by)
+            needed = number_max(needed, bookmark->size);
+    }
+    needed = must_be_exact ? 0 : needed;
+    if (pending_is_doomed(pending_buffer(file)))
+        needed = number_max(needed, data_size(file->committed.data));
+    return needed && needed > data_size(generation_newest(file).data) ? needed : 0;
+}

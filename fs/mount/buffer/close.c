@@ -1,0 +1,231 @@
+/* Decides what the close of a descriptor commits, and what the kill of a writer drops.
+ *
+ * A wrong answer to a question makes a commit early, or leaves it to the RELEASE. Only the RELEASE proves that no
+ * process has the descriptor any more, so nothing is dropped before it. */
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "fs/mount/buffer/pending.h"
+#include "fs/mount/buffer/plant.h"
+#include "fs/mount/buffer/states.h"
+#include "proto/base/memory.h"
+
+enum { LOG_CHECKS = 16 }; /* A shell may redirect standard error after its first writes. */
+
+enum verdict {
+    CLOSE_GOES_ON,  /* The opener or the closer still has the descriptor. */
+    CLOSE_HANDS_ON, /* Another process has it, and will finish the version. */
+    CLOSE_ABANDONS, /* The version is a killed process's work. */
+    CLOSE_DEFERS,   /* Nothing is written yet, and another process may still write. */
+    CLOSE_COMMITS,  /* The close may be the last. The RELEASE tells other hosts of it, in a further transaction. */
+    CLOSE_FINISHES, /* The close is the last, as far as anybody can see. */
+};
+
+/* --- logs, which are needed most after a crash --- */
+
+bool written_may_be_log(struct descriptor *descriptor, int32_t thread)
+{
+    if (descriptor->bookmark->keeps_writes ||
+        (descriptor->log_checks >= LOG_CHECKS && thread == descriptor->checked_thread))
+        return false;
+    descriptor->log_checks += descriptor->log_checks < LOG_CHECKS;
+    descriptor->checked_thread = thread;
+    return true;
+}
+
+void written_is_log(struct descriptor *descriptor)
+{
+    descriptor->bookmark->keeps_writes = descriptor->bookmark->is_stream = true;
+}
+
+/* If the job of `job >log 2>&1` is killed before its first write, the only sign of the second redirection is a second
+ * FLUSH. The log is then truncated after all, so that it does not show the previous run's output. */
+static bool is_silent_log(const struct descriptor *descriptor, int32_t killed)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    return descriptor->killed == killed && buffer && buffer->state == PENDING_EMPTY;
+}
+
+/* --- the verdict on a FLUSH. These functions change nothing but the flush. --- */
+
+/* The first question without an answer voids the verdict. */
+static enum answer answer_to(struct flush *flush, enum question question)
+{
+    if (flush->answers[question] == ANSWER_UNASKED && flush->open_question == ASK_NOTHING)
+        flush->open_question = question;
+    return flush->answers[question];
+}
+
+/* An author that still runs may be dying of the same signal, so it decides nothing yet. */
+static bool survives_kill(const struct written *written, const struct descriptor *descriptor, int32_t killed)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    if (!buffer)
+        return descriptor->bookmark->keeps_writes;
+    for (unsigned i = 0; i < buffer->author_count && !WRITTEN_BUG(KILL_DROPS_ALL); i++)
+        if (written->hooks.is_reaped(written->hooks.arg, buffer->authors[i]))
+            return true;
+    return pending_outlives_kills(buffer) || is_silent_log(descriptor, killed);
+}
+
+/* Judges the close of a process that has no duplicate left, or of which that is unknown. */
+static enum verdict judge_parting(const struct descriptor *descriptor, struct flush *flush)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    const int32_t closer = family_process(&flush->family);
+    flush->writer = descriptor->writer;
+    if (buffer && flush->writer > 0 && flush->writer != closer && !pending_has_author(buffer, closer) &&
+        answer_to(flush, ASK_WRITER_HOLDS) == ANSWER_YES)
+        return CLOSE_HANDS_ON;
+    const enum answer heir = closer == descriptor->opener ? answer_to(flush, ASK_HEIR_HOLDS) : ANSWER_UNKNOWN;
+    if (buffer && buffer->state == PENDING_EMPTY && heir == ANSWER_YES)
+        return CLOSE_HANDS_ON;
+    if (buffer && buffer->state == PENDING_EMPTY && answer_to(flush, ASK_SHARED) != ANSWER_NO)
+        return CLOSE_DEFERS;
+    const bool is_sure = heir == ANSWER_NO && flush->answers[ASK_CLOSER_HOLDS] != ANSWER_UNKNOWN;
+    return is_sure && !descriptor->file->paged ? CLOSE_FINISHES : CLOSE_COMMITS;
+}
+
+/* While the opener has the file open, the closes of other processes mean nothing: they got the descriptor from it. */
+static enum verdict judge_close(const struct written *written, const struct descriptor *descriptor, struct flush *flush)
+{
+    const int32_t closer = family_process(&flush->family), opener = descriptor->opener;
+    if (!descriptor->writes || (descriptor->bookmark->user == USED_BY_OPENER && opener && closer != opener))
+        return CLOSE_GOES_ON;
+    if (answer_to(flush, ASK_KILLED) == ANSWER_YES)
+        return survives_kill(written, descriptor, closer) ? judge_parting(descriptor, flush) : CLOSE_ABANDONS;
+    if (answer_to(flush, ASK_CLOSER_HOLDS) == ANSWER_YES)
+        return CLOSE_GOES_ON;
+    if (descriptor->killed == opener && pending_is_doomed(pending_of(descriptor)))
+        return CLOSE_ABANDONS;
+    return judge_parting(descriptor, flush);
+}
+
+static void ask_the_rest(const struct written *written, const struct descriptor *descriptor, struct flush *flush,
+                         enum verdict verdict)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    if ((flush->unlocks && written->versions) || (buffer && pending_has_author(buffer, family_process(&flush->family))))
+        (void)answer_to(flush, ASK_KILLED);
+    if (verdict == CLOSE_GOES_ON && descriptor->writes && !descriptor->log_checks &&
+        answer_to(flush, ASK_STDERR) == ANSWER_NO && buffer)
+        (void)answer_to(flush, ASK_STDOUT);
+    if ((flush->unlocks || flush->is_locked) && written_has_foreign(written, NULL, &flush->family))
+        (void)answer_to(flush, ASK_FAMILY);
+}
+
+/* --- FLUSH --- */
+
+static void note_kill(struct descriptor *descriptor, int32_t killed)
+{
+    struct pending_version *buffer = pending_of(descriptor);
+    if (is_silent_log(descriptor, killed))
+        written_is_log(descriptor);
+    for (unsigned i = buffer ? buffer->author_count : 0; i-- > 0;)
+        if (buffer->authors[i] == killed || WRITTEN_BUG(KILL_DROPS_ALL))
+            buffer->authors[i] = buffer->authors[--buffer->author_count];
+}
+
+/* The kill of the opener stands, however the processes end that it has left behind. */
+static void note_close(struct descriptor *descriptor, const struct flush *flush, enum verdict verdict)
+{
+    const int32_t closer = family_process(&flush->family);
+    descriptor->log_checks += flush->answers[ASK_STDERR] != ANSWER_UNASKED;
+    if (flush->answers[ASK_STDERR] == ANSWER_YES)
+        written_is_log(descriptor);
+    descriptor->bookmark->is_stream |= flush->answers[ASK_STDOUT] == ANSWER_YES;
+    if (flush->answers[ASK_KILLED] == ANSWER_YES)
+        note_kill(descriptor, closer);
+    if (verdict == CLOSE_GOES_ON && descriptor->writes)
+        return;
+    user_enter(descriptor, verdict == CLOSE_FINISHES ? USED_BY_NOBODY : USED_BY_HEIRS);
+    if (verdict != CLOSE_ABANDONS)
+        descriptor->killed = 0;
+    else if (!descriptor->killed || descriptor->killed != descriptor->opener)
+        descriptor->killed = closer;
+}
+
+static void finish_rewrite(struct descriptor *descriptor)
+{
+    if (descriptor->bookmark->rewrite != REWRITE_WRITES || descriptor->error)
+        return;
+    rewrite_enter(descriptor, REWRITE_NONE);
+    rewrites_overtake(descriptor->file, descriptor->opener);
+}
+
+enum question written_flush(struct written *written, struct descriptor *descriptor, struct flush *flush,
+                            struct waiter *waiter)
+{
+    flush->open_question = ASK_NOTHING;
+    const enum verdict verdict = judge_close(written, descriptor, flush);
+    ask_the_rest(written, descriptor, flush, verdict);
+    if (flush->open_question != ASK_NOTHING)
+        return flush->open_question;
+    note_close(descriptor, flush, verdict);
+    visits_wake(written, descriptor->file);
+    /* The RELEASE that gives up a flock names no process, and the last one to close may have ended by then. */
+    free(descriptor->closer);
+    descriptor->closer = flush->is_locked && written->versions ? mem_copy(&flush->family, sizeof flush->family) : NULL;
+    *waiter = (struct waiter){.final = true, .closes = verdict == CLOSE_FINISHES};
+    if (verdict == CLOSE_FINISHES)
+        finish_rewrite(descriptor);
+    if (verdict == CLOSE_COMMITS || verdict == CLOSE_FINISHES)
+        written_sync(written, descriptor, NULL, waiter);
+    if (flush->unlocks)
+        written_announce(written,
+                         &(struct announcement){.releases = true, .killed = flush->answers[ASK_KILLED] == ANSWER_YES},
+                         &(struct actor){.family = flush->family}, waiter);
+    flush->awaits_release = verdict == CLOSE_DEFERS || pending_is_doomed(pending_of(descriptor));
+    return ASK_NOTHING;
+}
+
+static bool has_other_reading(const struct descriptor *descriptor)
+{
+    const struct descriptor *other;
+    DL_FOREACH(descriptor->file->descriptors, other)
+    {
+        if (other != descriptor && other->reads)
+            return true;
+    }
+    return false;
+}
+
+int written_flushed(struct written *written, struct descriptor *descriptor, enum pages_fate *pages)
+{
+    *pages = PAGES_STAY;
+    if (!descriptor->writes && descriptor->paged && !descriptor->behind_prev && descriptor->file->behind) {
+        descriptor->paged = false;
+        *pages = PAGES_DROP;
+    } else if ((descriptor->error || pending_is_doomed(pending_of(descriptor))) && has_other_reading(descriptor)) {
+        *pages = PAGES_RESTORE;
+    }
+    return descriptor->bookmark->user == USED_BY_OPENER ? descriptor->error : written_report(written, descriptor);
+}
+
+/* --- RELEASE --- */
+
+/* If a killed process shares the buffer with other descriptors, their closes decide. */
+enum pages_fate written_release(struct written *written, struct descriptor *descriptor, bool is_locked,
+                                struct waiter *waiter)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    const bool is_doomed = pending_is_doomed(buffer);
+    *waiter = (struct waiter){.final = true, .closes = true};
+    if (is_doomed || (descriptor->killed && buffer && buffer->writer_count > 1)) {
+        pending_leave(written, descriptor);
+    } else {
+        finish_rewrite(descriptor);
+        written_sync(written, descriptor, NULL, waiter);
+    }
+    if (is_locked && descriptor->closer)
+        written_announce(written, &(struct announcement){.releases = true, .unheard = true},
+                         &(struct actor){.family = *descriptor->closer}, waiter);
+    return is_doomed && descriptor->file->paged && has_other_reading(descriptor) ? PAGES_RESTORE : PAGES_STAY;
+}
+
+bool written_take_unclosed(struct descriptor *descriptor)
+{
+    const bool unclosed = descriptor->bookmark->unclosed;
+    descriptor->bookmark->unclosed = false;
+    return unclosed;
+}

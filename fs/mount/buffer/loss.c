@@ -1,0 +1,121 @@
+/* Discards the versions that cannot be committed, and sees to it that each such loss is reported. */
+#include <assert.h>
+#include <utlist.h>
+
+#include "fs/mount/buffer/pending.h"
+#include "fs/mount/buffer/states.h"
+
+/* --- discarding --- */
+
+static void publish_loss(const struct written *written, struct written_loss loss)
+{
+    if (written->hooks.lost)
+        written->hooks.lost(written->hooks.arg, &loss);
+}
+
+/* A call that waits for a killed writer's version has lost nothing of its own. */
+void pending_discard(struct written *written, struct pending_version *version, int cause)
+{
+    if (pending_has_changes(version) && version->file->committed.state != FILE_REMOVED)
+        publish_loss(written,
+                     (struct written_loss){version->file->owner, version->author, version->stage.bytes, cause});
+    for (size_t i = 0; i < version->writer_count; i++)
+        descriptor_break(written, version->writers[i], cause);
+    pending_end(written, version, cause == LOSS_BY_KILL ? ERR_OK : cause);
+}
+
+void descriptor_break(struct written *written, struct descriptor *descriptor, int code)
+{
+    assert(code > ERR_OK);
+    if (descriptor->error)
+        return;
+    descriptor->error = code;
+    descriptor->bookmark->dirty = true;
+    if (descriptor->bookmark->loss == LOSS_NONE)
+        loss_enter(descriptor, LOSS_UNTOLD);
+    timer_cancel(written, &descriptor->timer);
+    DL_APPEND2(written->unreported, descriptor, unreported_prev, unreported_next);
+}
+
+/* Returns a version that could still be sent although a writer has an error, and sets *code to that error. */
+static struct pending_version *find_broken(const struct written_file *file, int *code)
+{
+    struct pending_version *version;
+    DL_FOREACH(file->versions, version)
+    {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): pending_end unlinks a version before it frees that version. */
+        for (size_t i = 0; i < version->writer_count && version->state != PENDING_SENT; i++)
+            if ((*code = version->writers[i]->error))
+                return version;
+    }
+    return NULL;
+}
+
+/* If a later version of the same descriptor were committed, the file would have a gap where the lost writes belong. */
+void pending_fail_broken(struct written *written, const struct written_file *file)
+{
+    int code;
+    for (struct pending_version *version; (version = find_broken(file, &code));)
+        pending_discard(written, version, code);
+}
+
+void pending_fail(struct written *written, struct pending_version *version, int code)
+{
+    const struct written_file *file = version->file;
+    pending_discard(written, version, code);
+    pending_fail_broken(written, file);
+}
+
+void descriptor_lose_worker(struct written *written, struct descriptor *descriptor)
+{
+    const struct bookmark *bookmark = descriptor->bookmark;
+    if (bookmark->loss == LOSS_NONE && bookmark->dirty)
+        publish_loss(written, (struct written_loss){descriptor->file->owner, bookmark->author, bookmark->buffered,
+                                                    LOSS_BY_CRASH});
+    descriptor_break(written, descriptor, ERR_SESSION_EXPIRED);
+}
+
+/* --- reporting --- */
+
+int written_report(struct written *written, struct descriptor *descriptor)
+{
+    if (descriptor->unreported_prev) {
+        DL_DELETE2(written->unreported, descriptor, unreported_prev, unreported_next);
+        descriptor->unreported_prev = NULL;
+    }
+    return descriptor->error;
+}
+
+int written_take_untold(struct descriptor *descriptor)
+{
+    if (descriptor->bookmark->loss != LOSS_UNTOLD)
+        return ERR_OK;
+    loss_enter(descriptor, LOSS_TOLD);
+    return descriptor->error;
+}
+
+int written_report_by_write(struct written *written, struct descriptor *descriptor)
+{
+    (void)written_take_untold(descriptor);
+    return written_report(written, descriptor);
+}
+
+int written_report_by_fsync(struct descriptor *descriptor)
+{
+    struct descriptor *any;
+    int code = descriptor->error;
+    DL_FOREACH(descriptor->file->descriptors, any)
+    {
+        const int untold = written_take_untold(any);
+        code = code != ERR_OK ? code : untold;
+    }
+    return code;
+}
+
+void written_recovered(struct written *written, struct descriptor *descriptor)
+{
+    (void)written_report(written, descriptor);
+    descriptor->error = ERR_OK;
+    loss_enter(descriptor, LOSS_NONE);
+    descriptor->bookmark->dirty = pending_is_dirty(descriptor);
+}

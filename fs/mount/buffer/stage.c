@@ -1,0 +1,216 @@
+#include "fs/mount/buffer/stage.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
+
+void stage_check(const struct stage *stage)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < stage->count; i++) {
+        const struct range *range = &stage->ranges[i];
+        assert(range->offset < range->end && range->end <= data_size(stage->view)); /* 1 */
+        assert(i == 0 || range[-1].end < range->offset);
+        bytes += range->end - range->offset;
+    }
+    assert(bytes == stage->bytes); /* 2 */
+    assert(stage->count <= STAGE_RANGES);
+}
+
+/* Replaces ranges [first, last) by one. */
+static void replace(struct stage *stage, size_t first, size_t last, struct range by)
+{
+    for (size_t i = first; i < last; i++)
+        stage->bytes -= stage->ranges[i].end - stage->ranges[i].offset;
+    size_t count = stage->count - (last - first) + 1;
+    stage->ranges = mem_reserve(stage->ranges, &stage->capacity, count, sizeof *stage->ranges);
+    memmove(stage->ranges + first + 1, stage->ranges + last, (stage->count - last) * sizeof *stage->ranges);
+    stage->ranges[first] = by;
+    stage->count = count;
+    stage->bytes += by.end - by.offset;
+}
+
+static void join_nearest(struct stage *stage)
+{
+    size_t best = 0;
+    uint64_t gap = UINT64_MAX;
+    for (size_t i = 0; i + 1 < stage->count; i++) {
+        uint64_t here = stage->ranges[i + 1].offset - stage->ranges[i].end;
+        if (here < gap) {
+            gap = here;
+            best = i;
+        }
+    }
+    replace(stage, best, best + 2, (struct range){stage->ranges[best].offset, stage->ranges[best + 1].end});
+}
+
+/* Notes a range as the writer's, joined with those it touches. */
+static void mark(struct stage *stage, struct range range)
+{
+    size_t first = 0, last;
+    while (first < stage->count && stage->ranges[first].end < range.offset)
+        first++;
+    for (last = first; last < stage->count && stage->ranges[last].offset <= range.end; last++) {
+        range.offset = number_min(range.offset, stage->ranges[last].offset);
+        range.end = number_max(range.end, stage->ranges[last].end);
+    }
+    replace(stage, first, last, range);
+    if (stage->count > STAGE_RANGES)
+        join_nearest(stage);
+}
+
+/* Forgets the ranges, and parts of ranges, from `size` on. */
+static void cut_ranges(struct stage *stage, uint64_t size)
+{
+    while (stage->count && stage->ranges[stage->count - 1].end > size) {
+        struct range *last = &stage->ranges[stage->count - 1];
+        stage->bytes -= last->end - number_max(last->offset, size);
+        if (last->offset < size) {
+            last->end = size;
+            return;
+        }
+        stage->count--;
+    }
+}
+
+/* Carries one edit out on the view. */
+static int view_edit(struct stage *stage, struct data *base, const struct edit *edit)
+{
+    struct data *view;
+    int code = data_edit(stage->open ? stage->view : base, edit, 1, &view);
+    if (code != ERR_OK)
+        return code;
+    data_unref(stage->view);
+    stage->view = view;
+    stage->open = true;
+    return ERR_OK;
+}
+
+int stage_write(struct stage *stage, struct data *base, uint64_t offset, const void *at, size_t len)
+{
+    if (!len)
+        return ERR_OK;
+    if (offset > LIMIT_FILE_BYTES || len > LIMIT_FILE_BYTES - offset)
+        return ERR_TOO_BIG;
+    int code = view_edit(stage, base, &(struct edit){EDIT_PUT, offset, {at, len}});
+    if (code == ERR_OK)
+        mark(stage, (struct range){offset, offset + len});
+    return code;
+}
+
+int stage_truncate(struct stage *stage, struct data *base, uint64_t size)
+{
+    if (size > LIMIT_FILE_BYTES)
+        return ERR_TOO_BIG;
+    int code = view_edit(stage, base, &(struct edit){.kind = EDIT_TRUNCATE, .offset = size});
+    if (code != ERR_OK)
+        return code;
+    cut_ranges(stage, size);
+    stage->low = stage->truncated ? number_min(stage->low, size) : size;
+    stage->truncated = true;
+    return ERR_OK;
+}
+
+int stage_grow(struct stage *stage, struct data *base, uint64_t size)
+{
+    const int code = view_edit(stage, base, &(struct edit){.kind = EDIT_GROW, .offset = size});
+    if (code == ERR_OK)
+        stage->least = number_max(stage->least, size);
+    return code;
+}
+
+size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes)
+{
+    uint8_t *at = mem_alloc((size_t)stage->bytes + 1);
+    size_t count = 0;
+    uint64_t size = stage->low; /* after the edits so far; a lower bound unless truncated */
+    *bytes = at;
+    if (stage->truncated)
+        edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = stage->low};
+    for (size_t i = 0; i < stage->count; i++) {
+        const struct range *range = &stage->ranges[i];
+        size_t len = (size_t)(range->end - range->offset);
+        size_t got = data_read(stage->view, range->offset, at, len);
+        assert(got == len);
+        edits[count++] = (struct edit){EDIT_PUT, range->offset, {at, len}};
+        at += len;
+        size = number_max(size, range->end);
+    }
+    if (stage->truncated && size != data_size(stage->view))
+        edits[count++] = (struct edit){.kind = EDIT_TRUNCATE, .offset = data_size(stage->view)};
+    else if (!stage->truncated && size < stage->least)
+        edits[count++] = (struct edit){.kind = EDIT_GROW, .offset = stage->least};
+    return count;
+}
+
+/* Returns the block of the view at this offset if `base` has other bytes there, and otherwise an empty range. */
+static struct range differing_block(const struct data *view, const struct data *base, uint64_t offset)
+{
+    uint8_t new[LIMIT_BLOCK_BYTES], old[LIMIT_BLOCK_BYTES];
+    const size_t len = data_read(view, offset, new, sizeof new);
+    const bool is_same = data_read(base, offset, old, len) == len && memcmp(new, old, len) == 0;
+    return (struct range){offset, is_same ? offset : offset + len};
+}
+
+bool stage_reduce(struct stage *stage, const struct data *base)
+{
+    assert(stage->truncated && !stage->low);
+    const uint64_t size = data_size(stage->view), most = stage->bytes / 2;
+    struct stage reduced = {.open = true, .truncated = true, .low = number_min(size, data_size(base))};
+    if (reduced.low <= LIMIT_BLOCK_BYTES || data_is_absent(base))
+        return false;
+    for (uint64_t offset = 0; offset < size && reduced.bytes <= most; offset += LIMIT_BLOCK_BYTES) {
+        const struct range block = differing_block(stage->view, base, offset);
+        if (block.end > block.offset)
+            mark(&reduced, block);
+    }
+    if (reduced.bytes > most) {
+        stage_clear(&reduced);
+        return false;
+    }
+    reduced.view = data_ref(stage->view);
+    stage_clear(stage);
+    *stage = reduced;
+    return true;
+}
+
+void stage_copy(const struct stage *stage, struct stage *to)
+{
+    *to = *stage;
+    data_ref(to->view);
+    to->capacity = stage->count;
+    to->ranges = mem_alloc((stage->count + 1) * sizeof *to->ranges);
+    for (size_t i = 0; i < stage->count; i++)
+        to->ranges[i] = stage->ranges[i];
+}
+
+void stage_apply(const struct stage *stage, struct data **data)
+{
+    struct edit *edits = mem_alloc(STAGE_EDITS * sizeof *edits);
+    struct data *after = NULL;
+    void *bytes = NULL;
+    int code = data_edit(*data, edits, stage_edits(stage, edits, &bytes), &after);
+    assert(code == ERR_OK); /* no edit reaches beyond what a file may have */
+    data_unref(*data);
+    *data = after;
+    free(bytes);
+    free(edits);
+}
+
+void stage_rebase(struct stage *stage, struct data *base)
+{
+    struct data *view = data_ref(base);
+    stage_apply(stage, &view);
+    data_unref(stage->view);
+    stage->view = view;
+}
+
+void stage_clear(struct stage *stage)
+{
+    data_unref(stage->view);
+    free(stage->ranges);
+    *stage = (struct stage){0};
+}

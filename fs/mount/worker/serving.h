@@ -1,0 +1,43 @@
+/* serving.h - the state of a mount while it starts, serves and stops. Only the files of this folder include it. */
+#ifndef PACT_SERVING_H
+#define PACT_SERVING_H
+
+#include "fs/mount/base/mount.h"
+#include "fs/mount/worker/backlog.h"
+#include "fs/mount/worker/early.h"
+#include "fs/mount/worker/outage.h"
+#include "fs/mount/worker/readers.h"
+#include "fs/mount/worker/saver.h"
+#include "fs/mount/worker/start.h"
+
+struct serving {
+    struct mount mount; /* It comes first, so that one pointer serves for both structures. */
+    const struct mount_options *options;
+    pthread_t loop;
+    struct readers readers;
+    struct backlog backlog;
+    struct outage outage;
+    bool has_lost_root;            /* The log has said so. Only the client thread uses this. */
+    struct saved_file *saved_file; /* These two are NULL without cache=FILE. */
+    struct saver *saver;
+    bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */
+    int device;           /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
+    bool looping;
+    _Atomic bool has_left_loop;
+    struct early *early;        /* NULL unless the mount was served before the tree had arrived. */
+    bool replays_init;          /* A previous worker has answered INIT. */
+    _Atomic bool init_answered; /* This worker has sent its reply to INIT. */
+    /* The mount serves, or has begun to wait. Until then the starting command reports problems itself. */
+    _Atomic bool in_use;
+    bool backgrounded; /* options->waits has been called. */
+    bool stays;        /* The start of a mount that is in use has failed, so the supervisor leaves it dead. */
+    _Atomic bool stopping;
+};
+
+/* Returns the client's callbacks for changes of the tree and session, and for progress (told.c). They are valid as long
+ * as `serving` lives. */
+struct client_events told_events(struct serving *serving);
+/* Makes this the mount's current session. */
+void told_session(struct mount *mount, uint64_t session);
+
+#endif

@@ -1,0 +1,459 @@
+/* Starts and stops a mount. The order at start is: client, tree, FUSE session, its loop in a thread, first answer,
+ * ghosts. With -o bg or -o wait the FUSE session comes first. The order at stop is: ghosts (while the mount still
+ * answers), the mountpoint, the loop, the session with the replicas, and last the kernel's descriptor, which the
+ * session's final results still need. */
+#include "fs/mount/worker/start.h"
+
+#include <errno.h>
+#include <linux/fuse.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
+#include "fs/mount/base/pages.h"
+#include "fs/mount/base/request_id.h"
+#include "fs/mount/base/turns.h"
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/read_ahead.h"
+#include "fs/mount/cache/unused.h"
+#include "fs/mount/control/calls.h"
+#include "fs/mount/control/control.h"
+#include "fs/mount/control/template.h"
+#include "fs/mount/events/ghost.h"
+#include "fs/mount/files/closes.h"
+#include "fs/mount/files/content.h"
+#include "fs/mount/files/file.h"
+#include "fs/mount/files/handle.h"
+#include "fs/mount/files/losses.h"
+#include "fs/mount/files/origin.h"
+#include "fs/mount/files/route.h"
+#include "fs/mount/files/writeback.h"
+#include "fs/mount/locks/lock.h"
+#include "fs/mount/ops/close_to_open.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/orphans.h"
+#include "fs/mount/past/past.h"
+#include "fs/mount/processes/author.h"
+#include "fs/mount/processes/backups.h"
+#include "fs/mount/processes/fdtable.h"
+#include "fs/mount/processes/fence.h"
+#include "fs/mount/processes/holder.h"
+#include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/record.h"
+#include "fs/mount/versions/version_settle.h"
+#include "fs/mount/versions/versions.h"
+#include "fs/mount/worker/attach.h"
+#include "fs/mount/worker/first_tree.h"
+#include "fs/mount/worker/interrupts.h"
+#include "fs/mount/worker/resend.h"
+#include "fs/mount/worker/serving.h"
+#include "proto/base/memory.h"
+#include "proto/os/clock.h"
+
+enum {
+    FUSE_THREADS = 4,
+    WAKE_MS = 10,
+    INIT_LOOKS = 10000, /* Each takes 1 ms. The kernel sends INIT as soon as it has mounted. */
+};
+
+/* --- the FUSE session --- */
+
+/* Every reply passes here. The first one, to INIT, gets the flags that libfuse cannot express. The reply to a replayed
+ * INIT is dropped, because a previous worker has answered it. */
+static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
+{
+    struct serving *serving = userdata;
+    struct mount *mount = &serving->mount;
+    const bool is_first = !mount->init_patched;
+    if (is_first && serving->replays_init) {
+        mount->init_patched = true;
+        return (ssize_t)iov[0].iov_len + (ssize_t)iov[1].iov_len;
+    }
+    if (is_first && count == 2 && iov[1].iov_len == sizeof(struct fuse_init_out)) {
+        attach_complete_init(iov[1].iov_base);
+        mount->init_patched = true;
+    }
+    const uint64_t unique = ((const struct fuse_out_header *)iov[0].iov_base)->unique;
+    if (!unique) /* A notification has none. */
+        return writev(fd, iov, count);
+    pages_note_reply(mount->pages, unique);
+    turns_note_reply(mount->turns, unique & ~REQUEST_RESENT);
+    readers_replying(&serving->readers);
+    const ssize_t sent = writev(fd, iov, count);
+    if (is_first)
+        atomic_store(&serving->init_answered, true);
+    return sent;
+}
+
+static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
+{
+    struct serving *serving = userdata;
+    const struct fuse_in_header *in = at;
+    thread_serves_kernel();
+    ssize_t got = (ssize_t)early_take(serving->early, at, len);
+    if (!got) {
+        readers_await(&serving->readers, fd);
+        got = resume_receive(fd, at, len, userdata);
+    }
+    if (got < (ssize_t)sizeof *in)
+        return got;
+    readers_received(&serving->readers, in->pid);
+    calls_count(serving->mount.calls, at, (size_t)got);
+    pages_note_request(serving->mount.pages, at, (size_t)got);
+    if (in->opcode == FUSE_INTERRUPT)
+        interrupts_repeat(&serving->mount, in->unique);
+    return got;
+}
+
+/* From here on the kernel's calls wait for us. */
+static int attach_mount(struct serving *serving, char *text, size_t text_len)
+{
+    if (serving->device < 0)
+        serving->device = serving->options->attach();
+    if (serving->device >= 0)
+        return ERR_OK;
+    return error_say(ERR_IO, text, text_len, "cannot mount at %s", serving->options->mountpoint);
+}
+
+static int open_session(struct serving *serving, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    static const struct fuse_custom_io io = {.writev = send_reply, .read = receive_request};
+    int code = attach_mount(serving, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    mount->session = attach_session(serving->options, mount);
+    if (mount->session && attach_mounted(mount->session, serving->device)) {
+        fuse_session_destroy(mount->session);
+        mount->session = NULL;
+    }
+    if (!mount->session)
+        return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
+    readers_init(&serving->readers);
+    int error = -fuse_session_custom_io(mount->session, &io, serving->device);
+    if (error)
+        return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s: %s", mount->mountpoint,
+                         strerror(error));
+    serving->replays_init = atomic_load(&mount->handover->init_len);
+    return serving->replays_init ? resume_init(mount) : ERR_OK;
+}
+
+/* Mounts before the tree has arrived, so that nothing is written to the directory below. */
+static int start_early(struct serving *serving, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    atomic_store(&mount->handover->early, true);
+    const int code = open_session(serving, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    if (serving->replays_init)
+        resume_resend(mount);
+    serving->early = early_start(mount, &serving->options->covered);
+    return serving->early ? ERR_OK : error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
+}
+
+/* SIGUSR2 only interrupts the loop's wait. */
+static void on_wake(int number)
+{
+    (void)number;
+}
+
+static void *run_loop(void *arg)
+{
+    struct serving *serving = arg;
+    struct fuse_loop_config *config = fuse_loop_cfg_create();
+    fuse_loop_cfg_set_clone_fd(config, 0);
+    fuse_loop_cfg_set_max_threads(config, FUSE_THREADS);
+    fuse_loop_cfg_set_idle_threads(config, FUSE_THREADS);
+    fuse_session_loop_mt(serving->mount.session, config);
+    fuse_loop_cfg_destroy(config);
+    atomic_store(&serving->has_left_loop, true);
+    serving->options->ended(serving->options->arg);
+    return NULL;
+}
+
+static void end_loop(struct serving *serving)
+{
+    if (!serving->looping)
+        return;
+    fuse_session_exit(serving->mount.session);
+    for (;;) {
+        const struct timespec until = clock_at_ns((uint64_t)clock_wall_ns() + WAKE_MS * UINT64_C(1000000));
+        pthread_kill(serving->loop, SIGUSR2);
+        if (!pthread_timedjoin_np(serving->loop, NULL, &until))
+            break;
+    }
+    serving->looping = false;
+}
+
+/* --- start --- */
+
+static int open_saved_file(struct serving *serving, char *text, size_t text_len)
+{
+    const struct mount_options *options = serving->options;
+    const int code = saved_file_open(options->cache_file, options->mountpoint, &serving->saved_file, text, text_len);
+    if (code == ERR_OK)
+        serving->saver = saver_new(&serving->mount, options, serving->saved_file);
+    return code;
+}
+
+static bool is_initialized(struct serving *serving)
+{
+    return serving->replays_init || atomic_load(&serving->init_answered);
+}
+
+/* Waits until INIT is answered. The kernel refuses notifications before, and cache_start would conclude that the kernel
+ * lacks them. This thread must not access the mount: if the process were killed meanwhile, its own call would wait for
+ * the next worker, which cannot start until this process has died. */
+static int await_init(struct serving *serving, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    if (!mount->resumed) {
+        struct timespec look = {.tv_nsec = WAKE_MS * 100000L};
+        for (int i = 0; i < INIT_LOOKS && !is_initialized(serving); i++)
+            nanosleep(&look, NULL);
+    }
+    if (mount->device && handover_left(mount->handover))
+        return ERR_OK;
+    return error_say(ERR_IO, text, text_len, "%s does not answer", mount->mountpoint);
+}
+
+static int start_loop(struct serving *serving, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    struct sigaction wake = {.sa_handler = on_wake};
+    struct ghosts *ghosts;
+    sigaction(SIGUSR2, &wake, NULL);
+    early_stop(serving->early);
+    atomic_store(&mount->handover->early, false);
+    atomic_store(&serving->in_use, true);
+    mount->device = mount->handover->device;
+    if (mount->resumed) {
+        /* This precedes all answers, because the kernel's cache is from the previous worker. */
+        cache_start(mount->cache);
+        resume_resend(mount); /* This precedes the first read of a call, or that call would be resent too. */
+    }
+    if (!versions_start(mount->versions) || pthread_create(&serving->loop, NULL, run_loop, serving))
+        return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
+    serving->looping = true;
+    if (!writeback_start(mount->writeback) || !saver_start(serving->saver))
+        return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
+    int code = await_init(serving, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    if (!mount->resumed)
+        cache_start(mount->cache);
+    versions_settle(mount->versions);
+    code = ghosts_start(mount, mount->resumed && !atomic_load(&serving->backlog.active), &ghosts);
+    if (code != ERR_OK)
+        snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
+    else
+        atomic_store(&mount->ghosts, ghosts);
+    client_wake_idle(mount->client); /* The idle callback announces the backlog. */
+    return code;
+}
+
+/* Takes over what the previous worker left under `session`. If that session was lost meanwhile, its holders are fenced,
+ * as that worker would have done. */
+static void take_over(struct mount *mount, uint64_t session)
+{
+    bool lives = session && session == atomic_load(&mount->own_session);
+    resume_calls(mount);
+    owners_resume(mount);
+    orphans_restore(mount);
+    handles_restore(mount, lives, control_reopen);
+    if (lives) {
+        fence_restore(mount);
+        locks_restore(mount->locks);
+    } else {
+        fence_previous(mount);
+    }
+}
+
+static bool make_parts(struct mount *mount, const struct mount_options *options)
+{
+    const struct client_options reach = {.servers = options->servers,
+                                         .keys = options->keys,
+                                         .key_file = options->key_file,
+                                         .op_timeout_ms = options->op_timeout_ms};
+    *mount = (struct mount){
+        .mountpoint = options->mountpoint,
+        .handover = options->handover,
+        .inodes = inodes_new(options->handover),
+        .calls = calls_new(),
+        .pasts = pasts_new(options->handover, &reach),
+        .pages = pages_new(),
+        .unused = unused_new(),
+        .read_ahead = read_ahead_new(),
+        .files = files_new(mount, options->commit_ms),
+        .losses = losses_new(),
+        .routes = routes_new(),
+        .lost_names = options->close_to_open ? lost_names_new() : NULL,
+        .origins = origins_new(),
+        .orphans = orphans_new(),
+        .contents = contents_new(),
+        .fdtables = fdtables_new(),
+        .authors = authors_new(),
+        .turns = turns_new(),
+        .handles = handles_new(options->handover),
+        .writeback = writeback_new(visits_serve, mount),
+        .closes = closes_new(mount),
+        .templates = templates_new(),
+        .backups = backups_new(),
+        .owners = owners_new(options->handover),
+        .fence = fence_new(options->lost, options->handover),
+        .record = record_open(options->name, options->mountpoint),
+        .memory = options->memory ? options->memory : DEFAULT_VIEW_BYTES,
+        .writes_through = options->writes_through,
+        .read_only = options->read_only,
+        .background = options->background,
+        .tokens = !options->literal,
+        .linearizable = options->linearizable,
+        .close_to_open = options->close_to_open,
+        .kernel_permissions = geteuid() == 0,
+    };
+    mount->cache = cache_new(mount);
+    mount->versions = versions_new(mount, (struct version_inodes){inodes_count, inodes_kept});
+    mount->holders = holders_new(mount, LIMIT_HOLDERS);
+    mount->locks = locks_new(mount);
+    return mount->holders && mount->locks;
+}
+
+/* With a user's own embedded replica, makes that user the owner of the tree's root, unless the root's attributes were
+ * changed before. */
+static void own_tree(struct mount *mount)
+{
+    const struct request request = {
+        .kind = OP_SET_ATTR,
+        .set_attr = {
+            .at = {.id = ROOT_ID}, .aversion = 0, .mask = ATTR_UID | ATTR_GID, .uid = geteuid(), .gid = getegid()}};
+    struct node_stat root;
+    struct result result;
+    if (mount_stat(mount, ROOT_ID, &root) == ERR_OK && !root.aversion)
+        client_call(mount->client, &request, &result);
+}
+
+int mount_start(const struct mount_options *options, struct mount **mount, char *text, size_t text_len)
+{
+    struct serving *serving = mem_new(sizeof *serving);
+    const uint64_t began_ns = clock_ns();
+    serving->options = options;
+    serving->device = options->device;
+    serving->in_use = options->in_use;
+    int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
+    bool left = handover_left(options->handover);
+    uint64_t session = atomic_load(&options->handover->client.session);
+    if (code == ERR_OK && options->cache_file)
+        code = open_saved_file(serving, text, text_len);
+    if (code == ERR_OK && !left)
+        fence_previous(&serving->mount);
+    if (code == ERR_OK && !left && mount_is_early(options))
+        code = start_early(serving, text, text_len);
+    if (code == ERR_OK)
+        code = first_tree_get(serving, text, text_len);
+    if (code == ERR_OK && options->embedded && geteuid())
+        own_tree(&serving->mount);
+    if (code == ERR_OK)
+        code = holders_start(serving->mount.holders);
+    if (code == ERR_OK)
+        code = first_tree_find_root(serving, text, text_len);
+    if (code == ERR_OK && !left && !atomic_load(&serving->mount.cached_ns) && atomic_load(&serving->mount.own_session))
+        files_compare_clocks(&serving->mount, 0, began_ns); /* The new session is an entry. */
+    if (code == ERR_OK && left)
+        take_over(&serving->mount, session);
+    if (code == ERR_OK && !serving->early)
+        code = open_session(serving, text, text_len);
+    if (code == ERR_OK)
+        code = start_loop(serving, text, text_len);
+    serving->stays = code != ERR_OK && (options->in_use || serving->backgrounded);
+    if (code != ERR_OK)
+        mount_stop(&serving->mount);
+    else
+        *mount = &serving->mount;
+    return code;
+}
+
+/* --- stop --- */
+
+/* The locks end with the session. The record then fences their holders in the next mount at this place. */
+static void fence_at_stop(struct serving *serving, bool is_unmounted)
+{
+    if (serving->mount.holders)
+        (is_unmounted ? holders_unmount : holders_lose)(&serving->mount);
+}
+
+void mount_stop(struct mount *mount)
+{
+    struct serving *serving = (struct serving *)mount;
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    atomic_store(&serving->stopping, true);
+    const bool is_unmounted = atomic_load(&serving->has_left_loop);
+    fence_at_stop(serving, is_unmounted); /* Inherited locks can be found only while the mount is in its place. */
+    early_stop(serving->early);
+    writeback_stop(mount->writeback);
+    if (ghosts)
+        ghosts_stop(ghosts);
+    if (serving->looping && mount->kernel_permissions && !serving->stays && !fuse_session_exited(mount->session))
+        attach_unmount(mount->session, mount->mountpoint, mount->device);
+    end_loop(serving);
+    fence_at_stop(serving, is_unmounted);
+    pasts_stop(mount->pasts);
+    if (mount->locks)
+        locks_stop(mount->locks);
+    holders_stop(mount->holders);
+    saver_stop(serving->saver);
+    if (mount->client)
+        client_close(mount->client);
+    saver_free(serving->saver);
+    saved_file_close(serving->saved_file);
+    cache_free(mount->cache);
+    versions_free(mount->versions);
+    locks_free(mount->locks);
+    pages_free(mount->pages);
+    if (mount->session) {
+        fuse_session_unmount(mount->session);
+        fuse_session_destroy(mount->session);
+    }
+    if (ghosts)
+        ghosts_free(ghosts);
+    handles_free(mount->handles);
+    writeback_free(mount->writeback);
+    closes_free(mount->closes);
+    files_free(mount->files);
+    losses_free(mount->losses);
+    origins_free(mount->origins);
+    orphans_free(mount->orphans);
+    routes_free(mount->routes);
+    free(mount->lost_names);
+    contents_free(mount->contents);
+    backlog_close(&serving->backlog);
+    fdtables_free(mount->fdtables);
+    authors_free(mount->authors);
+    turns_free(mount->turns);
+    templates_free(mount->templates);
+    backups_free(mount->backups);
+    early_free(serving->early);
+    free(mount->resumed);
+    record_close(mount->record, !fence_sweep(mount));
+    owners_free(mount->owners);
+    fence_free(mount->fence);
+    holders_free(mount->holders);
+    inodes_free(mount->inodes);
+    calls_free(mount->calls);
+    pasts_free(mount->pasts);
+    unused_free(mount->unused);
+    read_ahead_free(mount->read_ahead);
+    free(serving);
+}

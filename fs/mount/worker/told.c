@@ -1,0 +1,332 @@
+/* Handles the client's callbacks, in the client thread: it passes the tree's changes on to the parts of the mount that
+ * follow them, and tracks the session. */
+#include <string.h>
+
+#include "fs/mount/base/control_ino.h"
+#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/log.h"
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_last.h"
+#include "fs/mount/cache/unused.h"
+#include "fs/mount/events/ghost.h"
+#include "fs/mount/events/path_units.h"
+#include "fs/mount/files/content.h"
+#include "fs/mount/files/file.h"
+#include "fs/mount/files/route.h"
+#include "fs/mount/locks/lock.h"
+#include "fs/mount/ops/close_to_open.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/orphans.h"
+#include "fs/mount/past/past.h"
+#include "fs/mount/processes/holder.h"
+#include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/record.h"
+#include "fs/mount/versions/version_settle.h"
+#include "fs/mount/versions/versions.h"
+#include "fs/mount/worker/serving.h"
+#include "proto/os/clock.h"
+#include "replica/state/apply/changes.h"
+
+static void drop_changed_pages(struct mount *mount, const struct changes *changes)
+{
+    for (size_t i = 0; i < changes->count; i++)
+        if (changes->list[i].kind == CHANGE_DATA)
+            mount_drop_pages(mount, changes->list[i].id);
+}
+
+/* Fences the holders before the tree's changes announce that what they held is gone. The tree shows the end of a
+ * session before the client reports EXPIRED. */
+static void fence_if_lost(struct serving *serving)
+{
+    struct mount *mount = &serving->mount;
+    struct session_info info;
+    uint64_t own = atomic_load(&mount->own_session);
+    if (!own || atomic_load(&serving->stopping))
+        return;
+    bool lost = !state_session(client_lock(mount->client), own, &info);
+    client_unlock(mount->client);
+    if (!lost)
+        return;
+    atomic_store(&mount->ended_session, own);
+    holders_lose(mount);
+}
+
+static struct backlog *backlog_of(struct serving *serving)
+{
+    return &serving->backlog;
+}
+
+static void on_changing(void *arg)
+{
+    struct mount *mount = arg;
+    cache_changing(mount->cache);
+}
+
+static void on_relinked(void *arg, const uint64_t *ids, size_t count)
+{
+    const struct mount *mount = arg;
+    versions_relinked(mount->versions, ids, count);
+}
+
+static void on_last_content(void *arg, uint64_t id, struct data *data)
+{
+    content_keep_last(arg, id, data);
+}
+
+static void on_changed(void *arg, const struct changes *changes)
+{
+    struct mount *mount = arg;
+    if (changes) {
+        inodes_follow_changes(mount, changes);
+        files_changed(mount, changes);
+        routes_changed(mount, changes);
+        lost_names_changed(mount, changes);
+        versions_changed(mount->versions, changes);
+    }
+    cache_changed(mount->cache, changes);
+    versions_settle(mount->versions);
+}
+
+static void on_replaced(void *arg)
+{
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
+    if (atomic_exchange(&mount->cached_ns, 0))
+        log_at(LOG_INFO, "a replica answers: its tree replaces the saved copy");
+    saver_replaced(serving->saver);
+    inodes_follow_all(mount);
+    files_changed(mount, NULL);
+    routes_changed(mount, NULL);
+    versions_changed(mount->versions, NULL);
+    cache_replaced(mount->cache);
+    versions_settle(mount->versions);
+    orphans_replaced(mount);
+    backlog_replaced(backlog_of(arg));
+}
+
+static void on_tree_changes(void *arg, const struct changes *changes)
+{
+    struct mount *mount = arg;
+    if (changes_have(changes, CHANGE_SESSION_CLOSE))
+        fence_if_lost(arg);
+    drop_changed_pages(mount, changes);
+    owners_changed(mount, changes);
+    locks_changed(mount->locks, changes);
+    orphans_changed(mount, changes);
+    unused_changed(mount, changes);
+    saver_changes(((struct serving *)arg)->saver, changes);
+    backlog_announce(backlog_of(arg), changes, false);
+}
+
+static void on_told(void *arg)
+{
+    struct mount *mount = arg;
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    if (ghosts)
+        ghosts_begin(ghosts);
+}
+
+/* A saved view wakes the path units only once. Otherwise systemd would retry forever a path that the view lacks. */
+static void wake_path_units(struct serving *serving, struct ghosts *ghosts)
+{
+    if (serving->outage.connected || (atomic_load(&serving->mount.cached_ns) && !serving->woke_path_units))
+        path_units_notify(&serving->mount, ghosts);
+    serving->woke_path_units = true;
+}
+
+/* The kernel cannot be given another root. */
+static void look_at_root(struct serving *serving)
+{
+    struct node_stat stat;
+    const bool is_gone = mount_stat(&serving->mount, serving->mount.root, &stat) != ERR_OK;
+    if (is_gone && !serving->has_lost_root)
+        log_at(LOG_ERR,
+               "the directory of root=%s was removed or replaced, or the key may no longer read it: mount %s again "
+               "once it is back",
+               serving->options->root, serving->mount.mountpoint);
+    serving->has_lost_root = is_gone;
+}
+
+/* Unsubscribes from unused nodes, but not while the mount starts: it still needs its root and what the previous worker
+ * left. */
+static void on_idle(void *arg)
+{
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    versions_settle(mount->versions);
+    backlog_idle(backlog_of(arg));
+    if (serving->in_use)
+        outage_look(&serving->outage, mount, ghosts);
+    if (ghosts && mount->root != ROOT_ID)
+        look_at_root(serving);
+    if (ghosts)
+        wake_path_units(serving, ghosts);
+    if (!ghosts || !ghosts_caught_up(ghosts))
+        return;
+    orphans_sweep(mount);
+    contents_drop(mount);
+    unused_unsubscribe(mount);
+}
+
+static void on_missed(void *arg, const struct changes *changes)
+{
+    struct mount *mount = arg;
+    owners_changed(mount, changes);
+    backlog_announce(backlog_of(arg), changes, false);
+}
+
+static void on_resync(void *arg, const struct state *before)
+{
+    struct mount *mount = arg;
+    struct changes changes = {0};
+    fence_if_lost(arg);
+    state_diff(before, client_lock(mount->client), &changes);
+    client_unlock(mount->client);
+    cache_resynced(mount->cache, &changes);
+    drop_changed_pages(mount, &changes);
+    client_tell_missed(mount->client, &changes, on_missed, mount);
+    owners_resynced(mount, &changes);
+    locks_resynced(mount->locks);
+    backlog_announce(backlog_of(arg), &changes, true);
+    changes_free(&changes);
+}
+
+/* Fences the holders before anything else. The next session begins only when all this is done. */
+static void lose_session(struct mount *mount)
+{
+    atomic_store(&mount->own_session, 0);
+    holders_lose(mount);
+    owners_lose(mount);
+    locks_expired(mount->locks);
+    commits_session(mount, 0);
+    log_line("the session was lost; a new one is being made");
+}
+
+void told_session(struct mount *mount, uint64_t session)
+{
+    struct client_identity identity;
+    client_identity(mount->client, &identity);
+    if (identity.session == session)
+        record_begin(mount->record, &identity);
+    atomic_store(&mount->own_session, session);
+    commits_session(mount, session);
+}
+
+/* Drops the cached past after a connect, because a mount whose rights have changed is disconnected and reconnects. */
+static void drop_past(struct mount *mount)
+{
+    struct client_info info;
+    client_info(mount->client, &info);
+    if (info.judged)
+        pasts_drop(mount->pasts);
+}
+
+static void on_session_state(void *arg, enum client_state state, uint64_t session)
+{
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
+    struct ghosts *ghosts = atomic_load(&mount->ghosts);
+    if (atomic_load(&serving->stopping))
+        return;
+    serving->outage.connected = state == CLIENT_CONNECTED;
+    saver_state(serving->saver, state);
+    if (state == CLIENT_CONNECTED) {
+        told_session(mount, session);
+        drop_past(mount);
+        stale_reads_end(&mount->stale_reads);
+    } else if (state == CLIENT_EXPIRED) {
+        lose_session(mount);
+    } else if (state == CLIENT_IN_DOUBT) {
+        holders_warn(mount);
+        log_line("the session is in doubt: nothing is committed until the replicas confirm it");
+    }
+    if (ghosts) {
+        ghosts_touch_virtual(ghosts, control_ino(CONTROL_SESSION, mount->root));
+        ghosts_touch_virtual(ghosts, control_ino(CONTROL_ENSEMBLE, mount->root));
+    }
+}
+
+/* Returns whether there is a key file that cannot be read; `text` then says why. */
+static bool is_unreadable(const char *key_file, char *text, size_t text_len)
+{
+    struct link_keys keys;
+    bool unreadable = key_file && keys_read(key_file, &keys, text, text_len) != ERR_OK;
+    explicit_bzero(&keys, sizeof keys);
+    return unreadable;
+}
+
+/* Logs that no replica accepts the mount. During the start, the error is returned to the caller instead. */
+static void on_refused_mount(void *arg, int code)
+{
+    struct serving *serving = arg;
+    char wrong[512];
+    if (!serving->in_use)
+        return;
+    serving->outage.refused = true;
+    if (code == ERR_BAD_KEY && is_unreadable(serving->options->key_file, wrong, sizeof wrong))
+        log_at(LOG_ERR, "no replica takes this mount: %s, and its file cannot be used: %s", error_text(code), wrong);
+    else
+        log_at(LOG_ERR, "no replica takes this mount: %s%s", error_text(code),
+               code == ERR_OTHER_CLUSTER ? " (mount it again to show the tree that the replicas have now)"
+               : code == ERR_BAD_KEY     ? ", or was revoked"
+                                         : "");
+}
+
+static void on_rejected(void *arg, int code)
+{
+    const struct serving *serving = arg;
+    (void)code;
+    saver_rejected(serving->saver);
+}
+
+static void on_listed(void *arg, const char *members)
+{
+    const struct serving *serving = arg;
+    saver_listed(serving->saver, members);
+}
+
+static void on_members(void *arg, const char *servers)
+{
+    const struct serving *serving = arg;
+    const struct mount_options *options = serving->options;
+    if (options->members)
+        options->members(options->arg, servers);
+}
+
+/* Logs one line a second while a big tree is being copied whole. */
+static void on_progress(void *arg, uint64_t nodes, uint64_t of)
+{
+    static uint64_t said_s;
+    uint64_t now_s = clock_ms() / 1000;
+    (void)arg;
+    if (!of)
+        return;
+    if (!said_s)
+        said_s = now_s;
+    if (now_s == said_s)
+        return;
+    said_s = now_s;
+    log_at(LOG_INFO, "copying the tree: %llu of %llu znodes", (unsigned long long)nodes, (unsigned long long)of);
+}
+
+struct client_events told_events(struct serving *serving)
+{
+    return (struct client_events){.arg = serving,
+                                  .changing = on_changing,
+                                  .changed = on_changed,
+                                  .replaced = on_replaced,
+                                  .relinked = on_relinked,
+                                  .last_content = on_last_content,
+                                  .changes = on_tree_changes,
+                                  .told = on_told,
+                                  .idle = on_idle,
+                                  .resync = on_resync,
+                                  .state = on_session_state,
+                                  .refused = on_refused_mount,
+                                  .rejected = on_rejected,
+                                  .listed = on_listed,
+                                  .members = on_members,
+                                  .progress = on_progress};
+}

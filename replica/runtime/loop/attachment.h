@@ -1,0 +1,27 @@
+/* attachment.h - the operations on one mount's link, shared by all modules that deal with mounts. */
+#ifndef PACT_REPLICA_ATTACHMENT_H
+#define PACT_REPLICA_ATTACHMENT_H
+
+#include "replica/runtime/loop/runtime.h"
+
+/* Sends a message. An error shows as the link going down. */
+void attachment_send(struct replica *replica, struct attachment *attachment, const struct message *message);
+/* Sends the reason for the refusal, and closes the link. */
+void attachment_refuse(struct replica *replica, struct attachment *attachment, int code, const char *text);
+/* Closes the link: no more messages are read, but queued ones are still sent. */
+void attachment_leave(struct replica *replica, struct attachment *attachment);
+
+/* Moves an idle attachment back to the active list, because there may be something to send to it. */
+void attachment_wake(struct replica *replica, struct attachment *attachment);
+void attachment_wake_all(struct replica *replica);
+
+/* Returns whether the client applies entries itself and knows only versions before `version`. A view receives only the
+ * results of entries, so its version does not matter. */
+bool attachment_applies_only(const struct attachment *attachment, uint32_t version);
+
+size_t attach_count(const struct replica *replica); /* counts only links that have completed ATTACH */
+
+/* Returns the newest state version that all clients here can apply, or 0 if they know this replica's newest. */
+uint32_t attach_clients_version(const struct replica *replica);
+
+#endif
