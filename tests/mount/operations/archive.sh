@@ -72,8 +72,8 @@ check "an upgrade removes the files of the former version" diff "$WORK/installed
 check "a second installation may not take the units" refused 'another installation' './install --prefix /opt/second'
 check "the installed copy uninstalls" old '/usr/local/lib/pactfs/install --uninstall; test -d /var/lib/pactfs; test ! -e /usr/local/lib/pactfs'
 check "no file is left" diff "$WORK/before" <(files)
-check "an installer is killed halfway" not old 'mkdir /tmp/killer; printf "#!/bin/sh\nkill -9 -1\n" >/tmp/killer/chmod; chmod +x /tmp/killer/*
-    PATH=/tmp/killer:$PATH ./install --prefix "/opt/a prefix"; true'
+check "an installer is killed halfway" refused Killed 'mkdir /tmp/killer; printf "#!/bin/sh\nkill -9 \$PPID\n" >/tmp/killer/chmod; chmod +x /tmp/killer/*
+    PATH=/tmp/killer:$PATH ./install --prefix "/opt/a prefix"'
 check "the next one completes its work" old './install --prefix "/opt/a prefix"; "/opt/a prefix/bin/pactctl" --version
     ./install --uninstall --prefix "/opt/a prefix/"'
 check "an ordinary user installs under a prefix" old 'setpriv --reuid nobody ./install --prefix /tmp/mine; /tmp/mine/bin/pactfs --version'
