@@ -50,11 +50,13 @@ os.mkdir("before")
 os.execvp("mkdir", ["mkdir", "after"])'
 check "a change after execve names the new command" names /after 0 "$PID" mkdir
 
-run python3 -c 'import mmap
+if needs shared_mappings; then
+    run python3 -c 'import mmap
 with open("redirected", "r+b") as file, mmap.mmap(file.fileno(), 1) as pages:
     pages[0] = 0
     pages.flush()'
-check "a write through a mapping names the opener" eventually names /redirected 0 "$PID" python3
+    check "a write through a mapping names the opener" eventually names /redirected 0 "$PID" python3
+fi
 
 cd /
 stop_mount "$mnt"
