@@ -1,15 +1,15 @@
 #include "fs/pactctl/setup/mounts.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <mntent.h>
 #include <poll.h>
 #include <sodium.h>
+#include <sys/auxv.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <sys/auxv.h>
-#include <errno.h>
 
 #include "fs/pactctl/setup/place.h"
 #include "proto/base/memory.h"

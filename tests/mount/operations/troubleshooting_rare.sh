@@ -1,0 +1,91 @@
+#!/bin/bash
+# Provokes the warnings of docs/troubleshooting.md that need a failing system call or a wrong list of members.
+. "$(dirname "$0")/../support/setup.common"
+# shellcheck source=tests/mount/support/quotes.common
+. "$(dirname "$0")/../support/quotes.common"
+client=$(realpath "$(dirname "$0")/../zookeeper/zookeeper_client.py")
+cd "$WORK" || fail "no directory"
+
+echo "# the saved members"
+found
+mount_host 1
+mount --bind 1/servers 1/servers
+join_members 2 3
+logs_quote 1.mnt.log 'list of servers cannot'
+umount 1/servers
+stop_mount "$WORK/1.mnt"
+eventually grep -q 3= 3/pactd.conf.saved/members
+stop 3
+sed -i '$s/$/,damage/' 3/pactd.conf.saved/members
+mount --bind -o ro 3/pactd.conf.saved 3/pactd.conf.saved
+rm -r 3/data
+start 3
+logs_quote replica-3.log 'list of members is damaged'
+logs_quote replica-3.log 'cannot save the members'
+umount 3/pactd.conf.saved
+stop 1 2 3
+
+echo "# wrong lists"
+start_ensemble 3
+eventually all_follow || fail "the ensemble does not begin"
+IFS=, read -r first second third <<<"$ENSEMBLE"
+again() { # ID LIST OPTION...
+    [[ ! ${REPLICA_PIDS[$1]:-} ]] || kill_replica "$1"
+    ENSEMBLE=$2 start_replica "$1" "${@:3}"
+}
+"$PACT_BIN/pactctl" -s "$SERVERS" member add 4=127.0.0.4:7281:7181 --observer >/dev/null 2>&1 &
+eventually eval 'ctl status | grep 127.0.0.4'
+kill_hard $!
+ctl member remove 4 >/dev/null
+eventually same_digests
+again 3 "$first,$second,${third%:*}:7000"
+logs_quote replica-3.log 'If the replica has moved'
+again 3 "$first,$third,5=127.0.0.5:7281:7181" --adopt
+logs_quote replica-3.log 'are not yet those'
+kill_replica 1
+kill_replica 2
+again 3 "$third" --adopt
+logs_quote replica-3.log 'adopt: nobody leads'
+kill_replica 3
+rm -r data-?
+for id in 1 2 3; do again $id "$ENSEMBLE"; done
+{ eventually ctl mkdir -p /x && eventually same_digests; } || fail "the second ensemble does not begin"
+kill_replica 3
+again 2 "$first,$second,5=127.0.0.5:7281:7181"
+logs_quote replica-2.log 'of other members than'
+for id in 1 2; do kill_replica $id; done
+if [[ ! ${PACT_SANITIZED:-} ]] && installed faketime; then
+    # shellcheck disable=SC2016  # The inner shell expands it.
+    LD_PRELOAD=$(faketime -m now sh -c 'echo $LD_PRELOAD') FAKETIME=-30d DONT_FAKE_MONOTONIC=1 again 1 "$ENSEMBLE" --recover
+    logs_quote replica-1.log 'behind the last entry'
+    kill_replica 1
+fi
+
+echo "# an early state version"
+start_pactd --state-version 6 --zookeeper 2181
+printf 'connect\t2181\n' | python3 "$client" &>/dev/null
+logs_quote pactd.log 'until all members support'
+stop_pactd
+
+echo "# failing system calls"
+installed strace || finish
+export ASAN_OPTIONS=detect_leaks=0 # LeakSanitizer cannot run under strace.
+start_pactd
+mkdir m
+without() { # CALL ERRNO WORDS [OPTION...]
+    begin_log m.log
+    strace -fo /dev/null -e "trace=$1" -e "inject=$1:error=$2" "$PACT_BIN/pactfs" "$SERVERS" "$WORK/m" "${@:4}" 2>m.log &
+    logs_quote m.log "$3"
+    umount -l m 2>/dev/null
+    wait $!
+}
+without setsid EPERM 'leave the process group'
+without chdir EACCES 'leave the directory'
+without clone EAGAIN 'cannot start a worker' -f
+without unshare EPERM 'keeps files open' -f
+without unshare EPERM 'raise no inotify' -f
+head -c 4M /dev/urandom | ctl create /large - >/dev/null
+mkdir "$DATA/snapshot.tmp"
+stop_pactd
+logs_quote pactd.log 'a last snapshot'
+finish
