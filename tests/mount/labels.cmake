@@ -33,4 +33,4 @@ set(mount_unprivileged alerts backup clock import_check long_close pactctl_large
                        zookeeper_large zookeeper_limits zookeeper_memory zookeeper_moves zookeeper_revocation zookeeper_tls)
 
 # These take both processors, so no test runs beside them.
-set(mount_alone catchup failover fleet netns storm archive archive_cluster oldest_kernel)
+set(mount_alone catchup failover fleet netns storm archive archive_cluster oldest_kernel oldest_kernel_all)

@@ -178,6 +178,7 @@ static void end_replaced(struct ghosts *ghosts, const struct ghost_change *renam
     if (id && ghosts->ends_replaced)
         ghost_queue_push(ghosts->queue, &(struct ghost_change){.kind = GHOST_DELETE,
                                                                .node_kind = rename->other_kind,
+                                                               .replaced_in = rename->to_parent,
                                                                .id = id,
                                                                .parent = ghost_hidden(ghosts, id, name),
                                                                .name = name,

@@ -31,11 +31,12 @@ struct ghost_change {
     uint64_t other;         /* RENAME: the replaced znode, or 0. EXCHANGE: the znode at `to_name`. */
     uint64_t other_name_id; /* The name_id of `other`. */
     enum node_kind other_kind;
-    bool linked;     /* The znode that loses its name in a DELETE or RENAME still has another hard link. */
-    bool data;       /* CREATE: the file has content, which is announced too. */
-    bool stays_open; /* DATA, CREATE: no writer has closed the file, so CLOSE_WRITE is not raised */
-    bool unmodified; /* DATA: a writer has only closed the file, so MODIFY is not raised */
-    bool reopened;   /* DATA, CREATE: the file was written again after the close, so MODIFY follows CLOSE_WRITE */
+    uint64_t replaced_in; /* DELETE: the directory of the local rename that has replaced the znode, or 0. */
+    bool linked;          /* The znode that loses its name in a DELETE or RENAME still has another hard link. */
+    bool data;            /* CREATE: the file has content, which is announced too. */
+    bool stays_open;      /* DATA, CREATE: no writer has closed the file, so CLOSE_WRITE is not raised */
+    bool unmodified;      /* DATA: a writer has only closed the file, so MODIFY is not raised */
+    bool reopened;        /* DATA, CREATE: the file was written again after the close, so MODIFY follows CLOSE_WRITE */
     bool own; /* DATA: this mount committed it, so its kernel raises all events except the MODIFY after the commit. */
     bool nameless; /* DATA, ATTR: the node was renamed through this mount, so it is opened by its inode. */
     bool returns;  /* CREATE: the kernel still has this directory, which had left the key's grant. */

@@ -72,6 +72,8 @@ mount -t tmpfs tmpfs "$WORK/tmpfs" || fail "cannot mount a tmpfs"
 trap 'umount -l "$WORK/tmpfs"; cleanup' EXIT
 settle() { :; }
 heard "$WORK/tmpfs" "$WORK/tmpfs" >"$WORK/expected"
+# An old kernel reports the truncation by O_TRUNC before the open, where uniq does not merge it with the write.
+sed -i -zE 's/([^\n]*): MODIFY [.]\n(\1: OPEN [.]\n)/\2/g' "$WORK/expected"
 
 start_pactd
 start_mount "$A"

@@ -207,6 +207,8 @@ deep=$(printf '/d%.0s' {1..120})
 mkdir -p "$A$deep" "$A/in"
 grep -vE '^(#|$|\?)' "$expected" | sort >"$WORK/expected"
 sed -n 's/^? //p' "$expected" >"$WORK/possible"
+# The manual's table of kernels has this further event.
+needs unlinking_renames || printf '%s: only A: f ATTRIB .\n' patch 'sed -i' >>"$WORK/possible"
 few='create .*|.* of the directory itself|write over|append|rename a .*|rename to .*|exchange files|remove a .*'
 given=${PACT_SOAK:-}${CASES:-}
 # a_third PATTERN: of the changes whose names match, as a pattern

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Runs the tests of files, locks, events and rights that emulation allows on Linux 5.10.
+# Runs tests of files, locks, events and rights on Linux 5.10.
 # Label: soak
 exec "$(dirname "$0")/oldest_kernel.sh" "^mount[.]($(grep -v '^#' "$(dirname "$0")/oldest_kernel.tests" | xargs | tr ' ' '|'))$"

@@ -69,14 +69,16 @@ ctl grant team /read-only r
 hidden revoked
 goes "a grant that was revoked or narrowed"
 
-own team/leader
-mv "$all/team/leader" "$all/away"
-hidden team/leader
-worker=$(worker_of "$(mount_pid "$team")")
-kill -9 "$worker"
-eventually has_other_worker "$worker" || fail "no worker took over"
-check "a new worker knows the owner of a node out of sight" eventually says owned 1
-goes "a worker that was replaced"
+if needs resent_calls; then
+    own team/leader
+    mv "$all/team/leader" "$all/away"
+    hidden team/leader
+    worker=$(worker_of "$(mount_pid "$team")")
+    kill -9 "$worker"
+    eventually has_other_worker "$worker" || fail "no worker took over"
+    check "a new worker knows the owner of a node out of sight" eventually says owned 1
+    goes "a worker that was replaced"
+fi
 
 own team/leader
 stop_replica 1
@@ -113,13 +115,15 @@ mv "$all/team/moved" "$all/away"
 hidden team/moved
 ends "a directory that was moved away" away/moved
 
-create inherited
-mv "$all/team/inherited" "$all/away"
-hidden team/inherited
-worker=$(worker_of "$(mount_pid "$team")")
-kill -9 "$worker"
-eventually has_other_worker "$worker" || fail "no worker took over"
-ends "a worker that was replaced" away/inherited
+if needs resent_calls; then
+    create inherited
+    mv "$all/team/inherited" "$all/away"
+    hidden team/inherited
+    worker=$(worker_of "$(mount_pid "$team")")
+    kill -9 "$worker"
+    eventually has_other_worker "$worker" || fail "no worker took over"
+    ends "a worker that was replaced" away/inherited
+fi
 
 create narrowed
 ctl grant team /team r
