@@ -5,10 +5,10 @@
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"
 make_archive "$WORK/first"
-mkdir "$WORK/other copy"
+mkdir "$WORK/copy"
 umask 077
-tar -c -C "$SOURCES" --exclude=./build --exclude=./.git . | tar -x --touch --no-same-permissions -C "$WORK/other copy"
-cd "$WORK/other copy" || fail "no copy"
+tar -c -C "$SOURCES" --exclude=./build --exclude=./.git . | tar -x --touch --no-same-permissions -C "$WORK/copy"
+cd "$WORK/copy" || fail "no copy"
 check "the manual's commands build the copy" env TZ=Asia/Tokyo sh -ec "$(example install.md .package/sources)"
 check "both archives have the same bytes" cmp "$ARCHIVE" build/*.tar.xz
 check "libfuse's source is among them" grep 'fuse3_.*orig' <(tar -tf build/*-sources.tar)

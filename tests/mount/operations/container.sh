@@ -12,7 +12,7 @@
 . "$(dirname "$0")/../support/hosts.common"
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"
-for tool in podman podman-compose runc mmdebstrap; do command -v $tool >/dev/null || skip "there is no $tool"; done
+for tool in podman podman-compose runc iptables mmdebstrap; do command -v $tool >/dev/null || skip "there is no $tool"; done
 [[ -x /usr/lib/podman/aardvark-dns ]] || skip "there is no aardvark-dns, by which podman's containers find each other"
 cd "$(dirname "$0")/../../.." || exit 1
 
