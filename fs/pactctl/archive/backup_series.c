@@ -3,12 +3,12 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "fs/pactctl/archive/archive.h"
+#include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -52,12 +52,9 @@ static int delete_backup(const char *path)
 int series_lock(const char *directory)
 {
     struct paths partial = {0};
-    const int fd =
-        mkdir(directory, 0700) == 0 || errno == EEXIST ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    if (fd < 0 || flock(fd, LOCK_EX) != 0) {
-        fail("%s: %s", directory, strerror(errno));
+    const int fd = output_lock_directory(directory);
+    if (fd < 0)
         return -1;
-    }
     (void)list_series(directory, SERIES_NAME ".partial", &partial);
     for (size_t i = 0; i < partial.count; i++)
         (void)delete_backup(partial.list[i]);

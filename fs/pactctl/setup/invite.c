@@ -1,7 +1,6 @@
 /* invite: prints an invitation with which another host joins this host's cluster. */
 #include <getopt.h>
 #include <inttypes.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "fs/pactctl/commands/principals.h"
@@ -10,6 +9,7 @@
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
+#include "fs/pactctl/tool/output.h"
 #include "proto/base/memory.h"
 #include "proto/base/quantity.h"
 
@@ -97,14 +97,16 @@ static int take_granted_key(struct tool *tool, char **words, struct request *req
 {
     char *directory = mem_format("%s/" INVITED, tool->config_dir);
     char *key_path = mem_format("%s/%s.key", directory, words[0]);
-    const bool is_new = mkdir(directory, 0700) == 0, json = tool->json;
-    int code = is_new || errno == EEXIST ? EXIT_DONE : fail("%s: %s", directory, strerror(errno));
+    const bool is_new = access(directory, F_OK) != 0, json = tool->json;
+    /* Without the lock, one command could take another's new key for a stale one, and delete that key. */
+    const int lock = output_lock_directory(directory);
     tool->json = false; /* The invitation is the only output. */
-    if (code == EXIT_DONE)
-        code = grant_with_key(tool, request, words[0], words[1], key_path, invitation);
+    const int code = lock < 0 ? EXIT_FAILED : grant_with_key(tool, request, words[0], words[1], key_path, invitation);
     tool->json = json;
     if (code != EXIT_DONE && is_new)
         rmdir(directory);
+    if (lock >= 0)
+        close(lock);
     free(key_path);
     free(directory);
     return code;

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -92,4 +93,15 @@ void output_drop(struct output *output)
     if (output->draft.path != NULL)
         draft_file_close(&output->draft);
     *output = (struct output){0};
+}
+
+int output_lock_directory(const char *path)
+{
+    const int fd = mkdir(path, 0700) == 0 || errno == EEXIST ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (fd >= 0 && flock(fd, LOCK_EX) == 0)
+        return fd;
+    fail("%s: %s", path, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+    return -1;
 }

@@ -21,4 +21,8 @@ int output_open(struct output *output, const char *name);
 int output_keep(struct output *output);
 void output_drop(struct output *output);
 
+/* Creates a private directory unless it exists, and waits for its lock. Returns the descriptor that holds the lock, or
+ * -1 after a message. */
+int output_lock_directory(const char *path);
+
 #endif

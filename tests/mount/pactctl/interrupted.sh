@@ -1,56 +1,9 @@
 #!/bin/bash
-# Each command that changes something is killed before each of its calls that send a message or change a file, and is also
-# run twice at once. An atomic command leaves the state before or the state after. The next run completes any command, and
-# leaves what a single run leaves.
+# The commands for the tree, files, keys and hosts are killed halfway, and run twice at once.
 # shellcheck disable=SC2016,SC2317  # The steps are evaluated later.
-. "$(dirname "$0")/../support/setup.common"
-installed strace || skip
-strace -o /dev/null true || skip "strace cannot trace here"
-export ASAN_OPTIONS=detect_leaks=0 # LeakSanitizer cannot run under strace.
-cd "$WORK" || fail "no directory"
-found
+# shellcheck source=tests/mount/pactctl/interrupted.common
+. "$(dirname "$0")/interrupted.common"
 cp 1/mount.key shared.key
-pactctl=("$PACT_BIN/pactctl" --config-dir "$WORK/1")
-ctl() { "${pactctl[@]}" "$@"; }
-calls=(sendto sendmsg fsync linkat rename renameat unlink unlinkat)
-
-# try KIND PREPARE STATE ARGUMENTS: PREPARE makes the state before, and STATE prints the present state.
-try() {
-    local kind=$1 prepare=$2 state=$3 command="\"\${pactctl[@]}\" $4" before after call n kills=0 status
-    begin() { rm -rf out && mkdir out && eval "$prepare"; } &>/dev/null
-    now() { eval "$state" 2>/dev/null; }
-    all() { now; find out | sed -E 's/[0-9]+/N/g' | sort; }
-    begin
-    before=$(now)
-    eval "$command" >/dev/null || return
-    after=$(now)
-    all >expected
-    [[ $before != "$after" ]] || { echo "the command changes nothing" && return 1; }
-    for call in "${calls[@]}"; do
-        for ((n = 1; ; n++, kills++)); do
-            begin
-            (eval "strace -fo /dev/null -e trace=?$call -e inject=?$call:signal=KILL:when=$n $command") &>/dev/null
-            (($? == 137)) || break
-            ctl sync >/dev/null
-            if [[ $kind == atomic && $(now) != @("$before"|"$after") ]]; then
-                echo "a kill before $call $n leaves: $(now)" && return 1
-            fi
-            [[ $kind != keys || $(now) == "$after" ]] || rm -f out/*key
-            eval "$command" &>again
-            all | diff expected - || { echo "after a kill before $call $n: $(<again)" && return 1; }
-        done
-    done
-    ((kills)) || { echo "the command was never killed" && return 1; }
-    begin
-    eval "$command" >/dev/null &
-    eval "$command" >/dev/null
-    status=$?
-    { wait $! || ((status == 0)); } && all | diff expected -
-}
-atomic() { check "$3" try atomic "$@"; }
-resumable() { check "$3" try resumable "$@"; }
-# No command overwrites a key. The user removes a key that has not come into use, and then repeats the command.
-makes_key() { check "$3" try keys "$@"; }
 
 echo "# the tree"
 mkdir -p old/gone new/sub && echo 1 >old/a && echo 2 >old/gone/b && echo 3 >new/a && echo 4 >new/sub/c && ln -s a new/link
@@ -65,6 +18,10 @@ done
 atomic 'ctl apply --delete new /t; change=$(old_tree | grep -oP -- "--undo \K\S+")' tree 'revert --undo $change /t'
 for words in 'mkdir -p /t/x/y/z' 'rm -r /t/gone' 'import -f new.tar /t'; do resumable old_tree tree "$words"; done
 atomic 'ctl limits file=default' 'ctl limits | grep -i file' 'limits file=1M'
+# The copy of a killed edit stays, because it may hold the user's only text.
+mkdir drafts
+TMPDIR=$WORK/drafts VISUAL='sed -i s/1/5/' atomic old_tree tree 'edit /t/a'
+check "  the text that was not written is kept" grep -qx 5 drafts/*/a
 
 echo "# local files"
 atomic : 'ls -A out; tar -xOf out/f' 'export /t out/f'
@@ -82,11 +39,29 @@ atomic app 'ctl principals | grep -c app' 'revoke app'
 echo "# hosts"
 ctl invite >invitation
 guest() { ctl host revoke guest; rm -rf out/h; ctl --config-dir "$WORK/out/h" join --name guest - <invitation; }
+are_unseen() { (($(ctl host prune --unseen 1ms -n | grep -c guest) == 2)); }
 is_guest() { ctl hosts | grep -c '^guest'; ctl --config-dir "$WORK/out/h" -s 127.0.0.1:7181 get /t/a; }
 resumable : 'wc -l out/h/*' '--config-dir "$WORK/out/h" init 127.0.0.2'
 resumable 'ctl host revoke guest' is_guest '--config-dir "$WORK/out/h" join --name guest - <invitation'
 resumable 'guest; ctl host revoke guest; cp shared.key out/h/mount.key' is_guest '--config-dir "$WORK/out/h" host rekey --name guest'
 resumable guest 'ctl hosts | grep -c ^guest' '--config-dir "$WORK/out/h" leave'
 atomic guest 'ctl hosts | grep -c ^guest' 'host revoke guest'
+resumable 'guest; rm -r out/h; ctl --config-dir "$WORK/out/h" join --name guest2 - <invitation; eventually are_unseen' \
+    'ctl hosts | grep -c ^guest' 'host prune --unseen 1ms'
+
+echo "# invitations"
+admits() {
+    rm -rf invited
+    tail -n 1 out/line | on invited join --name invited - >/dev/null && on invited get /t/a && ctl host revoke invited >/dev/null
+}
+atomic : admits 'invite >>out/line'
+resumable 'ctl revoke team' 'admits; ls -A 1/invited; ctl -k 1/invited/team.key get /t/a' 'invite --grant team /t r >>out/line'
+# The first command is delayed between its look at the principal and the grant.
+ctl revoke team >/dev/null
+strace -fo delayed -e trace=?unlink,unlinkat -e inject=?unlink,unlinkat:delay_enter=1s:when=1 "${pactctl[@]}" invite --grant team /t r >/dev/null &
+eventually grep -qs unlink delayed
+check "a second invite meets the first" ctl invite --grant team /t r
+check "  the first succeeds" wait $!
+check "  the principal's key is kept" ctl -k 1/invited/team.key get /t/a
 stop 1
 finish
