@@ -29,6 +29,8 @@ a directory is renamed         | in/sub/deep | mv in/sub/deep away/far/deep
 a directory's tree is removed  | in/sub      | rm in/sub/s; rmdir in/sub/deep in/sub
 what is above hears no listing | in in/sub/deep | mkdir in/sub/deep/new
 END
+    # About once in 800 times, the source's directory enters the view while the ghost looks for that directory.
+    [[ ! ${PACT_SOAK:-} ]] || seq -f 'replacement %g | in/sub/s | mv away/far/other in/sub/s' 200
 }
 
 prepare() { # TREE
