@@ -139,6 +139,10 @@ target_compile_options(posix PRIVATE -Wno-unused-result)
 add_executable(zk_sample mount/zookeeper/import/zk_sample.c)
 target_link_libraries(zk_sample PRIVATE pact_test_support)
 
+# A faulty member for mount/operations/troubleshooting_rare.sh.
+add_executable(garbling_member mount/operations/troubleshooting/garbling_member.c)
+target_link_libraries(garbling_member PRIVATE pact_replica)
+
 # A unit test that fails on demand, for mount/operations/timed_checks.sh.
 add_executable(timed_sample mount/operations/timed_checks/timed_sample.c)
 target_include_directories(timed_sample PRIVATE ${PROJECT_SOURCE_DIR})

@@ -119,9 +119,9 @@ void follower_feed(struct replica *replica, struct member *member, uint64_t afte
     if (stream_start(replica, &member->stream, &follower_sink, member, after, snapshot) == ERR_OK &&
         member->stream.snapshot == snapshot)
         return;
-    /* The log was purged between Zab's decision and now: the follower comes anew, and gets a snapshot. */
+    /* The log was purged after Zab's decision, or is unreadable. */
     follower_unfeed(replica, member);
-    ensemble_drop(replica, member, ERR_NO_NODE);
+    sink_missing(replica, member, after < store_base_zxid(replica->store) ? ERR_NO_NODE : ERR_IO);
 }
 
 void follower_unfeed(struct replica *replica, struct member *member)

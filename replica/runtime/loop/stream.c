@@ -20,6 +20,12 @@ static int find_in_log(struct replica *replica, struct log_reader **reader, uint
     return code;
 }
 
+static void report_unless_purged(const struct replica *replica, int code)
+{
+    if (code != ERR_NO_NODE)
+        report(REPORT_ERROR, "cannot read the log or a snapshot to send it: %s", store_error(replica->store));
+}
+
 int stream_start(struct replica *replica, struct stream *stream, const struct stream_sink *sink, void *to,
                  uint64_t zxid, bool snapshot)
 {
@@ -32,11 +38,11 @@ int stream_start(struct replica *replica, struct stream *stream, const struct st
         code = recent_knows(&replica->recent, zxid) ? ERR_OK : ERR_OTHER_CLUSTER;
     else if (zxid != store_base_zxid(replica->store)) /* that one is gone, but all after it are there */
         code = find_in_log(replica, &stream->reader, zxid, &entry);
-    if (code == ERR_NO_NODE) { /* purged */
-        stream->snapshot = true;
-        code = ERR_OK;
-    }
-    return code;
+    if (code == ERR_OK || code == ERR_OTHER_CLUSTER)
+        return code;
+    report_unless_purged(replica, code);
+    stream->snapshot = true;
+    return ERR_OK;
 }
 
 void stream_start_with(struct replica *replica, struct stream *stream, const struct stream_sink *sink, void *to,
@@ -172,8 +178,7 @@ static bool begin_snapshot(struct replica *replica, struct stream *stream)
  * memory. */
 static void snapshot_instead(struct replica *replica, struct stream *stream, int code)
 {
-    if (code != ERR_NO_NODE)
-        report(REPORT_ERROR, "cannot read the log or a snapshot to send it: %s", store_error(replica->store));
+    report_unless_purged(replica, code);
     end_reader(stream);
     end_stored(stream);
     if (stream->sink->missing)

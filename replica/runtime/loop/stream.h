@@ -69,7 +69,8 @@ struct stream_cache {
 bool stream_cached(struct stream_cache *cache, const struct batch *batch, uint64_t commit);
 
 /* Starts a stream for a receiver that has everything up to `zxid`; `snapshot` forces a snapshot. Afterwards
- * stream->snapshot says whether it gets one. Returns ERR_OTHER_CLUSTER if no entry of this history has that zxid. */
+ * stream->snapshot says whether it gets one, as it does if the log is purged or unreadable there. Returns
+ * ERR_OTHER_CLUSTER if no entry of this history has that zxid. */
 int stream_start(struct replica *replica, struct stream *stream, const struct stream_sink *sink, void *to,
                  uint64_t zxid, bool snapshot);
 /* Sends a snapshot of a state other than the replica's own. That state must outlive the stream. */

@@ -2,6 +2,8 @@
 # The clients of a follower write more at once than its link to the leader can queue. They must wait, and nothing may break.
 # shellcheck source=tests/mount/support/three_hosts.common
 . "$(dirname "$0")/../support/three_hosts.common"
+# shellcheck source=tests/mount/support/quotes.common
+. "$support/quotes.common"
 python3 -c 'import kazoo' 2>/dev/null || skip "the package python3-kazoo is not installed"
 
 elections() { cat "$WORK"/replica-?.log | grep -c 'looks for'; }
@@ -34,4 +36,10 @@ check "the last file is whole" cmp "$WORK/content" <(ctl get /m6-8)
 check "no replica has lost its leader" test "$(elections)" == "$elections"
 check "each mount has kept its session" test "$(sessions)" == "$sessions"
 check "the replicas agree" eventually same_digests
+
+narrow $follower 1mbit
+cp "$WORK/content" "$WORK/m1/slowly" &
+logs_quote "$WORK/replica-$follower.log" 'the link to member'
+narrow $follower 100mbit
+check "a write over a slow link succeeds" wait $!
 finish

@@ -6,11 +6,6 @@
 . "$(dirname "$0")/../support/quotes.common"
 KEYS=$WORK/keys m=$WORK/m log=$WORK/replica-1.log client=$(realpath "$(dirname "$0")/../zookeeper/zookeeper_client.py")
 
-fails_with() { # ERRNO COMMAND...
-    local text output
-    text=$(grep -oP "^(###|\\|) \\K.*(?= \\($1\\))" "$TROUBLESHOOTING") && ! output=$("${@:2}" 2>&1) && grep -F "$text" <<<"$output"
-}
-gives() { check "$1" fails_with "$@"; }
 calls() { python3 -c "import ctypes, fcntl, os, signal, sys; libc = ctypes.CDLL(None); $1"; }
 
 ctl keygen "$KEYS" >/dev/null
@@ -28,38 +23,38 @@ cd "$m" || exit
 echo "# calls that a healthy mount refuses"
 mkdir -p dir/child small '{ephemeral}alive' team
 echo x >file
-gives EEXIST mkdir dir
-gives ENOENT cat missing
-gives EISDIR cat dir
-gives ENOTDIR mkdir file/child
-gives ENOTEMPTY rmdir dir
-gives ENAMETOOLONG mkdir "$(printf '%0250d' 0){seq}"
-gives EPERM mkdir alive/child
-gives EINVAL mkdir '{owner=$$}quoted'
-gives EFBIG truncate -s 17M file
-gives ENODATA calls 'os.getxattr("file", "user.missing")'
-gives ERANGE calls 'libc.getxattr(b"file", b"user.pact.mzxid", ctypes.create_string_buffer(1), 1); libc.perror(None); sys.exit(1)'
-gives EOPNOTSUPP calls 'fcntl.flock(open(".pact/stat"), fcntl.LOCK_EX)'
+gives_errno EEXIST mkdir dir
+gives_errno ENOENT cat missing
+gives_errno EISDIR cat dir
+gives_errno ENOTDIR mkdir file/child
+gives_errno ENOTEMPTY rmdir dir
+gives_errno ENAMETOOLONG mkdir "$(printf '%0250d' 0){seq}"
+gives_errno EPERM mkdir alive/child
+gives_errno EINVAL mkdir '{owner=$$}quoted'
+gives_errno EFBIG truncate -s 17M file
+gives_errno ENODATA calls 'os.getxattr("file", "user.missing")'
+gives_errno ERANGE calls 'libc.getxattr(b"file", b"user.pact.mzxid", ctypes.create_string_buffer(1), 1); libc.perror(None); sys.exit(1)'
+gives_errno EOPNOTSUPP calls 'fcntl.flock(open(".pact/stat"), fcntl.LOCK_EX)'
 holding='held = open("file"); fcntl.flock(held, fcntl.LOCK_EX); other = open("file")'
-gives EAGAIN calls "$holding; fcntl.flock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)"
-gives EINTR calls "$holding; signal.signal(signal.SIGALRM, lambda *_: 0); signal.setitimer(0, 0.2, 0.2)
+gives_errno EAGAIN calls "$holding; fcntl.flock(other, fcntl.LOCK_EX | fcntl.LOCK_NB)"
+gives_errno EINTR calls "$holding; signal.signal(signal.SIGALRM, lambda *_: 0); signal.setitimer(0, 0.2, 0.2)
 libc.flock(other.fileno(), fcntl.LOCK_EX); libc.perror(None); sys.exit(1)"
-gives ECANCELED sh -c '{ echo "check --if-version 99 file" >&3; cat <&3; } 3<>.pact/txn'
-gives ECANCELED calls 'fd = os.open(".pact/txn", os.O_RDWR); os.write(fd, b"create unread\n"); os.close(fd)'
+gives_errno ECANCELED sh -c '{ echo "check --if-version 99 file" >&3; cat <&3; } 3<>.pact/txn'
+gives_errno ECANCELED calls 'fd = os.open(".pact/txn", os.O_RDWR); os.write(fd, b"create unread\n"); os.close(fd)'
 logs_quote "$m.log" 'wrote a transaction'
 echo 'nodes 5 bytes 10' >small/.pact/quota
-gives EDQUOT cp /etc/passwd small
+gives_errno EDQUOT cp /etc/passwd small
 export PACTFS_SERVERS=$SERVERS PACTFS_KEY=$KEYS/mount.key
-gives EIO calls 'os.write(os.open("file", os.O_WRONLY), bytes(5000)); os.system("$PACT_BIN/pactctl limits file=4K")
+gives_errno EIO calls 'os.write(os.open("file", os.O_WRONLY), bytes(5000)); os.system("$PACT_BIN/pactctl limits file=4K")
 txn = os.open(".pact/txn", os.O_RDWR); os.write(txn, b"create late\n"); os.read(txn, 999); os.read(txn, 999)'
 ctl limits file=default >/dev/null
-gives EDEADLK calls 'held = open("file", "a"); ready, tell = os.pipe(); fcntl.lockf(held, fcntl.LOCK_EX, 1, 0)
+gives_errno EDEADLK calls 'held = open("file", "a"); ready, tell = os.pipe(); fcntl.lockf(held, fcntl.LOCK_EX, 1, 0)
 if child := os.fork(): os.read(ready, 1)
 else: fcntl.lockf(held, fcntl.LOCK_EX, 1, 1); os.write(tell, b"x")
 fcntl.lockf(held, fcntl.LOCK_EX, 2, 0); sys.exit(child and os.wait()[1] != 0)'
 mkdir '{Ephemeral}typo'
 logs_quote "$m.log" 'mistyped token'
-gives ENOENT ls .pact/at/-400d
+gives_errno ENOENT ls .pact/at/-400d
 logs_quote "$m.log" '.pact/at/'
 { calls 'os.write(os.open("file", os.O_WRONLY | os.O_TRUNC), b"half"); os.kill(os.getpid(), 9)'; } 2>/dev/null
 logs_quote "$m.log" 'bytes by'
@@ -70,7 +65,7 @@ ctl limits tree=1M >/dev/null
 head -c 900K /dev/zero | ctl set /file -
 logs_quote "$log" 'the tree has reached'
 sync "$m"
-gives ENOSPC dd if=/dev/zero of="$m/large" bs=500K count=1
+gives_errno ENOSPC dd if=/dev/zero of="$m/large" bs=500K count=1
 logs_quote "$m.log" 'a write is refused'
 check "pactctl is refused too" not ctl set /dir - < <(head -c 500K /dev/zero)
 logs_quote "$log" 'a write of session'
@@ -81,7 +76,7 @@ ctl limits tree=default >/dev/null
 echo "# keys and options"
 ctl grant --key-out "$WORK/team.key" team /team r
 KEYS='' start_mount "$WORK/team" -o "key=$WORK/team.key,root=/team,keep=/,cache=$WORK/team.cache"
-gives EACCES mkdir "$WORK/team/new"
+gives_errno EACCES mkdir "$WORK/team/new"
 eventually test -s "$WORK/team.cache"
 ctl revoke team
 logs_quote "$WORK/team.log" 'no replica takes this mount'
@@ -90,7 +85,7 @@ stop_mount "$WORK/team"
 KEYS=$WORK/foreign SERVERS=${SERVERS%%,*} check "a foreign key is refused" not ctl ls /
 logs_quote "$log" '(from …)'
 start_mount "$WORK/versions" -o ro,versions
-gives ENOLCK flock "$WORK/versions/file" true
+gives_errno ENOLCK flock "$WORK/versions/file" true
 kill_hard "$(mount_pid "$WORK/versions")"
 check ENOTCONN eventually fails_with ENOTCONN ls "$WORK/versions"
 start_mount "$WORK/child" -o root=/dir/child
@@ -110,7 +105,7 @@ logs_quote "$m.log" 'the session was lost'
 logs_quote "$m.log" 'under the lost session'
 echo >"$WORK/go"
 wait $holder
-gives ESTALE not cat "$WORK/holder"
+gives_errno ESTALE not cat "$WORK/holder"
 
 echo "# a full disk"
 cat /dev/zero >"$WORK/data-3/ballast" 2>/dev/null
@@ -135,7 +130,7 @@ stop_mount "$WORK/fresh"
 kill_replica 1
 start_mount "$WORK/fresh" -o "keep=/dir,cache=$WORK/cache"
 logs_quote "$WORK/fresh.log" 'serves the copy'
-gives ETIMEDOUT cat "$WORK/fresh/file"
+gives_errno ETIMEDOUT cat "$WORK/fresh/file"
 echo damaged >"$WORK/damaged"
 mkdir "$WORK/waiting"
 "$PACT_BIN/pactfs" -f -o "wait,op_timeout=1s,keep=/,cache=$WORK/damaged" "$SERVERS" "$WORK/waiting" 2>"$WORK/waiting.log" &

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Provokes the warnings of docs/troubleshooting.md that need a failing system call or a wrong list of members.
+# Provokes the warnings of docs/troubleshooting.md that need an unusual or wrong list of members.
 . "$(dirname "$0")/../support/setup.common"
 # shellcheck source=tests/mount/support/quotes.common
 . "$(dirname "$0")/../support/quotes.common"
@@ -67,25 +67,27 @@ printf 'connect\t2181\n' | python3 "$client" &>/dev/null
 logs_quote pactd.log 'until all members support'
 stop_pactd
 
-echo "# failing system calls"
-installed strace || finish
-export ASAN_OPTIONS=detect_leaks=0 # LeakSanitizer cannot run under strace.
-start_pactd
-mkdir m
-without() { # CALL ERRNO WORDS [OPTION...]
-    begin_log m.log
-    strace -fo /dev/null -e "trace=$1" -e "inject=$1:error=$2" "$PACT_BIN/pactfs" "$SERVERS" "$WORK/m" "${@:4}" 2>m.log &
-    logs_quote m.log "$3"
-    umount -l m 2>/dev/null
-    wait $!
-}
-without setsid EPERM 'leave the process group'
-without chdir EACCES 'leave the directory'
-without clone EAGAIN 'cannot start a worker' -f
-without unshare EPERM 'keeps files open' -f
-without unshare EPERM 'raise no inotify' -f
-head -c 4M /dev/urandom | ctl create /large - >/dev/null
-mkdir "$DATA/snapshot.tmp"
-stop_pactd
-logs_quote pactd.log 'a last snapshot'
+echo "# members that do not fit"
+rm -r data-?
+start_ensemble 7
+eventually all_follow || fail "the third ensemble does not begin"
+IFS=, read -r first second third fourth _ <<<"$ENSEMBLE"
+"$PACT_BIN/pactd" --id 2 --data twin --ensemble "2=127.0.0.2:7281:7181,3=${second#*=},9=127.0.0.9:7281:7181" 2>twin.log &
+logs_quote replica-2.log 'say that they are'
+kill_hard $!
+kill_replica 4
+rm -r data-4
+again 4 "$fourth,8=127.0.0.8:7281:7181,9=127.0.0.9:7281:7181"
+logs_quote replica-4.log 'does not found a new'
+kill_replica 4
+ctl member remove 7
+logs_quote replica-7.log 'it can be stopped'
+for id in 1 5 6 7; do kill_replica $id; done
+again 3 "$third" --adopt
+logs_quote replica-3.log 'adopt waits'
+peer_address() { cut -d: -f1,2 <<<"${1#*=}"; }
+"$PACT_TESTS/garbling_member" "$(peer_address "$first")" "$(peer_address "$second")" &
+logs_quote replica-2.log 'a message from member'
+kill_hard $!
+stop_ensemble
 finish

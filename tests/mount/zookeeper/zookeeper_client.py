@@ -114,6 +114,10 @@ class Client:
         self.accepts_read_only = True
         return 'done'
 
+    def has_seen(self, zxid):
+        self.seen = int(zxid)
+        return 'done'
+
     def negotiated(self): return str(self.timeout)
 
     def tls(self, authority='', certificate='', newest='TLSv1_3'):

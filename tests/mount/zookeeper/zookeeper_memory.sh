@@ -4,6 +4,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common
 . "$(dirname "$0")/../support/zookeeper_clients.common"
+# shellcheck source=tests/mount/support/quotes.common
+. "$(dirname "$0")/../support/quotes.common"
 [[ ! ${PACT_SANITIZED:-} ]] || skip "a sanitizer cannot run under a limit of memory"
 
 crowd() { PYTHONDONTWRITEBYTECODE=1 python3 "$here/zookeeper_memory.py" "$@"; }
@@ -26,6 +28,8 @@ timed check "a crowd that reads and sends at once is served" crowd diligent_crow
 timed check "a large value is read beside clients that read nothing" crowd unread_replies "$plain"
 logged "the client holds [0-9]* bytes of buffers and is too slow"
 timed check "a large value is written beside clients that finish no request" crowd partial_requests "$plain"
+{ printf 'connect\t%s\n' "$plain" && seq -f $'watch\t/%04000g' 30000; } | python3 "$here/zookeeper_client.py" 2>/dev/null | grep -q error
+logs_quote "$WORK/pactd.log" 'refused a watch'
 if [[ ${PACT_SOAK:-} ]]; then
     for name in diligent_crowd unread_replies; do
         timed check "the same holds with TLS: $name" crowd $name "$secure" "$certificates/authority.pem"

@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../support/zookeeper_clients.common"
 # shellcheck source=tests/mount/support/zookeeper_leaders.common
 . "$(dirname "$0")/../support/zookeeper_leaders.common"
+# shellcheck source=tests/mount/support/quotes.common
+. "$(dirname "$0")/../support/quotes.common"
 
 # shellcheck disable=SC2317  # called by eventually
 mode_is() { [[ $(exec 3<>"/dev/tcp/127.0.0.1/$base" && echo isro >&3 && cat <&3) == "$1" ]]; }
@@ -18,11 +20,12 @@ start_mount "$WORK/mnt"
 mkdir -m 777 "$WORK/mnt/team" "$WORK/mnt/others"
 stop_mount "$WORK/mnt"
 ctl grant team /team rw --key-out "$WORK/team.key" >/dev/null || fail "no grant is made"
-for name in owner guest strict; do
+for name in owner guest strict stranger; do
     begin $name
 done
 zk owner accept_read_only >/dev/null
 zk guest accept_read_only >/dev/null
+zk stranger accept_read_only >/dev/null
 is "with a leader, the mode is normal" new owner connect "$base"
 is "an open znode is created" /team/open owner create /team/open public
 is "a second znode is created" /team/secret owner create /team/secret private ephemeral
@@ -35,6 +38,9 @@ stop_replica 3
 is "the replica disconnects its client" closed owner closed
 eventually mode_is ro || fail "isro does not say ro"
 is "a client that does not ask for the mode is refused" "broken: closed" strict connect "$base"
+zk stranger has_seen $((1 << 62)) >/dev/null
+is "a client that has seen newer data is refused" "broken: closed" stranger connect "$base"
+logs_quote "$WORK/replica-1.log" 'read-only mode is refused'
 is "a new client is served" "new, read-only" guest connect "$base"
 is "the new client reads" public guest get /team/open watch
 is "ACLs apply" "error -102" guest get /team/secret

@@ -5,6 +5,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common
 . "$(dirname "$0")/../support/zookeeper_clients.common"
+# shellcheck source=tests/mount/support/quotes.common
+. "$(dirname "$0")/../support/quotes.common"
 
 # refused WHAT PATTERN NAME COMMAND WORD...: the client's error matches PATTERN
 refused() {
@@ -62,6 +64,13 @@ began = time.monotonic()
 client.recv(1)
 print(round(time.monotonic() - began))" >"$WORK/silent" &
 silent=$!
+
+echo "# a subject that is too long"
+make_certificate ours wordy "$(printf '/OU=%060d' {1..40})"
+begin wordy
+zk wordy tls "$certificates/ours.pem" "$certificates/wordy.pem" >/dev/null
+refused "the client is refused" . wordy connect "$secure"
+logs_quote "$WORK/pactd.log" 'subject exceeds'
 
 echo "# clients with a certificate"
 is "one connects" new alice connect "$secure"
