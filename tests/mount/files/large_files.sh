@@ -33,7 +33,7 @@ rm "$a/team/largest"
 
 echo "# writing and reading"
 check "writes, appends, holes and truncations give what they give on a local disk" on edits
-check "stores through a mapping reach a mapping on another host" on mapped
+! needs shared_mappings || check "stores through a mapping reach a mapping on another host" on mapped
 ! needs tmpfile || check "a file without a name is published whole" on unnamed
 check "another host reads the old or the new version of a file that is rewritten" on whole in_place
 check "another host reads the old or the new version of a file that is replaced" on whole by_rename
@@ -60,7 +60,7 @@ check "the clone is sound on another host" git_ -C "$b/clone" fsck --no-progress
 
 echo "# failures"
 check "a mount stages 256 MiB, and then fails a write with ENOSPC" on full_mount
-check "a worker that is killed during a commit leaves the old version or the new one" \
+! needs resent_calls || check "a worker that is killed during a commit leaves the old version or the new one" \
     on killed_worker "$(worker_of "$(mount_pid "$a")")" "${REPLICA_PIDS[1]}"
 mkfifo "$WORK/go"
 # This shell must have no file open on a stopped mount, or each of its children would wait for the mount at its end.
