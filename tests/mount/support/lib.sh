@@ -28,7 +28,7 @@
 #   needs FEATURE                   whether this kernel has it (kernel_can.c lists them); says so if not. For a part of a test:
 #                                   `if needs …; then`, for all of it: `needs … || skip`
 #   example PAGE TEXT               prints the code block of a page in docs/ that contains the text
-#   installed PROGRAM               the same for a program
+#   installed PROGRAM...            the same for programs
 #   leave_out REASON                says that a part of the test is not run; tests/run lists it
 #   skip [REASON]                   ends the test, which counts as skipped; by default for the reason that was given last
 #   finish                          prints the count and ends with 0 or 1
@@ -432,9 +432,12 @@ leave_out() {
 }
 
 installed() {
-    command -v "$1" >/dev/null && return
-    leave_out "$1 is not installed"
-    return 1
+    local program
+    for program; do
+        command -v "$program" >/dev/null && continue
+        leave_out "$program is not installed"
+        return 1
+    done
 }
 
 needs() {
