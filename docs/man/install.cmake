@@ -30,8 +30,12 @@ add_dependencies(pactctl pact_manual)
 
 install(FILES README.md RELEASES.md CONTRIBUTING.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} PATTERN man EXCLUDE)
-install(FILES examples/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(DIRECTORY examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+# The manual links to these pages.
+foreach(directory examples fs proto replica tests tests/bench tests/legacy)
+  file(GLOB pages ${directory}/*.md ${directory}/*.svg)
+  install(FILES ${pages} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${directory})
+endforeach()
+install(DIRECTORY examples/container examples/kubernetes examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 # Each recipe is also the command pactfs-NAME, in an installation and in the build directory. The prefix avoids the names of
 # other programs, such as Debian's barrier. The installed command is a copy, because minimal systems leave share/doc out.

@@ -16,6 +16,13 @@ check "no text names the stage or the sources" not grep -rIlF -e "$stage" -e "$(
 mv "$stage$prefix" "$prefix"
 check_installed "$prefix/bin"
 check "the manual is installed" diff -r -x man "$(dirname "$0")/../../../docs" "$prefix/share/doc/pactfs/docs"
+has_link_targets() {
+    local page link
+    while IFS=: read -r page link; do
+        [[ -e ${page%/*}/$link ]] || { echo "$page: $link" && return 1; }
+    done < <(grep -roP --include='*.md' '\]\(\K[^):#]+(?=[)#])' "$prefix/share/doc/pactfs")
+}
+check "each link of the installed pages has its target" has_link_targets
 for page in man1/pactctl.1 man7/pactfs-{operations,semantics,zookeeper}.7 man8/pact{d,fs}.8; do
     check "$page is installed" grep -q '^\.TH' "$prefix/share/man/$page"
 done
