@@ -21,7 +21,7 @@ start_clickhouse() { # I
   <interserver_http_port>$((ports + $1 + 1))</interserver_http_port>
   <path>$home/data/</path>
   <mark_cache_size>5368709120</mark_cache_size>
-  <zookeeper><node><host>127.0.0.1</host><port>$((base + $1 - 1))</port></node></zookeeper>
+  $(manual_settings '<node>' | sed "s/>a</>127.0.0.1</; s/2181/$((base + $1 - 1))/")
   <users><default><password/><networks><ip>127.0.0.1</ip></networks><profile>default</profile><quota>default</quota></default></users>
   <profiles><default/></profiles>
   <quotas><default/></quotas>

@@ -15,9 +15,7 @@ opens=(--add-opens=java.base/java.{lang,net,io,nio,time,util,util.concurrent}"=A
 flink=(java "${opens[@]}" -Xmx512m -Dlog4j2.level=WARN -cp "$jars")
 
 cat >"$WORK/config.yaml" <<END
-high-availability.type: zookeeper
-high-availability.zookeeper.quorum: $(served_at)
-high-availability.storageDir: file://$WORK/recovery
+$(manual_settings high-availability | sed "s,/shared/flink,$WORK,")
 high-availability.zookeeper.client.session-timeout: 20 s
 execution.checkpointing.dir: file://$WORK/checkpoints
 execution.checkpointing.interval: 1 s

@@ -16,7 +16,7 @@ start_patroni() { # I
     cat >"$WORK/servers/$1.yml" <<END
 scope: batman
 name: server$1
-zookeeper: {hosts: [$(served_at)]}
+$(manual_settings hosts:)
 restapi: {listen: '127.0.0.1:$((ports + $1 + 1))', connect_address: '127.0.0.1:$((ports + $1 + 1))'}
 bootstrap:
   dcs: {ttl: 20, loop_wait: 2, retry_timeout: 8}

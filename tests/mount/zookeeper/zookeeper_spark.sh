@@ -13,9 +13,7 @@ SPARK_HOME=$(dirname "$(find "$PREFIX" -type d -name jars)")
 export SPARK_HOME SPARK_CONF_DIR=$WORK SPARK_LOCAL_IP=127.0.0.1 SPARK_SCALA_VERSION=2.13
 
 cat >"$WORK/spark-defaults.conf" <<END
-spark.deploy.recoveryMode   ZOOKEEPER
-spark.deploy.zookeeper.url  $(served_at)
-spark.deploy.zookeeper.dir  /spark
+$(manual_settings spark.deploy)
 spark.master.rest.enabled   false
 spark.ui.enabled            false
 spark.executor.memory       512m
@@ -37,7 +35,7 @@ mount_shows() { [[ -e $mnt/spark/master_status/app_$application ]]; }
 sums() { wc -l <"$WORK/sums"; }
 has_sums() { (($(sums) >= $1)); }
 sums_go_on() { eventually has_sums $(($(sums) + 3)); }
-kill_executor() { local executor && executor=$(pgrep -P "$(<"$WORK/worker.pid")") && kill -9 "$executor"; }
+kill_executor() { pkill -9 -P "$(<"$WORK/worker.pid")"; } # The worker can have a second child after a failover.
 
 check "the application is compiled" compile SparkSums "$SPARK_HOME/jars/*" || finish
 start_served

@@ -9,10 +9,7 @@ ports=$(free_ports 4) mnt=$WORK/mnt token=''
 
 start_vault() { # I
     cat >"$WORK/vault-$1.hcl" <<END
-storage "zookeeper" {
-  address = "$(served_at)"
-  path    = "vault/"
-}
+$(manual_settings vault/)
 listener "tcp" {
   address         = "127.0.0.1:$((ports + $1 - 1))"
   cluster_address = "127.0.0.1:$((ports + $1 + 1))"
