@@ -34,7 +34,8 @@ with_postgres() {
 row PostgreSQL "pgbench with a small cache, and one backend killed: all sums agree" with_postgres
 
 for signal in SIGTERM SIGKILL; do
-    row LevelDB "$signal after the first start and after later ones: all records stay" program leveldb "$A/$signal" "$B/$signal" "$signal"
+    row_needs shared_mappings LevelDB "$signal after the first start and after later ones: all records stay" \
+        program leveldb "$A/$signal" "$B/$signal" "$signal"
 done
 for mode in delete truncate persist memory off; do
     row sqlite3 "journal_mode=$mode: four processes on two hosts count" program sqlite "$mode" {"$A","$B"}/"$mode.db"

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -52,6 +53,12 @@ static bool shows_descriptor_inodes(int device)
     return len > 0 && memmem(text, (size_t)len, "\nino:", strlen("\nino:")) != NULL;
 }
 
+static bool counts_descriptors(void)
+{
+    struct stat links;
+    return stat("/proc/self/fd", &links) == 0 && links.st_size > 0;
+}
+
 static bool has_process_identities(void)
 {
     struct statfs filesystem;
@@ -81,6 +88,7 @@ struct kernel_lacks kernel_lacks(const struct mount *mount)
         {"nosymfollow", knows_flag(fsmount(-1, 0, MOUNT_ATTR_NOSYMFOLLOW))},
         {"unlinking_renames", kernel_unlinks_replaced(mount)},
         {"tmpfile", init.minor >= PROTOCOL_WITH_TMPFILE},
+        {"descriptor_counts", counts_descriptors()},
         {"expiring_names", mount->handover->expires_names},
         {"mounting_beneath", knows_flag(move_mount(-1, "", -1, "", MOVE_BENEATH))},
         {"shared_mappings", init.flags2 & DIRECT_IO_ALLOW_MMAP_IN_FLAGS2},

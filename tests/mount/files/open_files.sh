@@ -9,7 +9,7 @@
 . "$(dirname "$0")/fsx/fsx.common"
 
 export LACKS='' RELAY
-for feature in shared_mappings tmpfile resent_calls; do needs $feature || LACKS+=" $feature"; done
+for feature in shared_mappings tmpfile descriptor_counts resent_calls; do needs $feature || LACKS+=" $feature"; done
 chmod 755 "$WORK" # Some cases read as another user.
 mount_tmpfs
 start_pactd

@@ -17,6 +17,7 @@
 
 enum { WAIT_MS = 60000, NOTIFY_PRUNE = 9, PROTOCOL_THAT_UNLINKS = 35, MOVE_BENEATH = 0x200 };
 /* These are not flags of the kernel. */
+#define COUNTS      (1ull << 55)
 #define UNLINKS     (1ull << 56)
 #define PRUNING     (1ull << 62)
 #define BENEATH     (1ull << 61)
@@ -34,6 +35,7 @@ static const struct feature {
     {"nosymfollow", "a mount cannot be made with nosymfollow (Linux 5.14 can)", NOSYMFOLLOW},
     {"unlinking_renames", "a rename takes no link from the file that it replaces (Linux 5.16 does)", UNLINKS},
     {"tmpfile", "FUSE has no O_TMPFILE (Linux 6.1 has)", TMPFILE},
+    {"descriptor_counts", "/proc does not count the descriptors of a process (Linux 6.2 does)", COUNTS},
     {"shared_mappings", "files cannot be mapped shared (Linux 6.6 can)", 1ull << 36},
     {"resent_calls", "calls are not sent again to a new worker, so the mount ends with its worker (Linux 6.9 can)",
      1ull << 39},
@@ -122,6 +124,8 @@ static bool ask(const char *dir, uint64_t *flags)
     close(fd);
     *flags |= asks_for_tmpfile(dir) ? TMPFILE : 0;
     *flags |= request.init.minor >= PROTOCOL_THAT_UNLINKS ? UNLINKS : 0;
+    struct stat links;
+    *flags |= stat("/proc/self/fd", &links) == 0 && links.st_size > 0 ? COUNTS : 0;
     umount2(dir, MNT_DETACH);
     return begun;
 }

@@ -24,7 +24,7 @@
 #   waits_in PID FUNCTION           whether a process, or PID/task/TID, sleeps in that function of the kernel
 #   eventually COMMAND...           succeeds within $PATIENCE s: a minute, as the machine may stand still at times
 #   limit STRICT LOOSE              what a time may be at most: STRICT with PACT_SOAK, on a quiet machine; else LOOSE
-#   repeated N                      how often: N with PACT_SOAK, else a tenth; a fortieth under the sanitizers
+#   repeated N                      how often: N with PACT_SOAK, else a tenth; a fortieth under the sanitizers or in QEMU
 #   needs FEATURE                   whether this kernel has it (kernel_can.c lists them); says so if not. For a part of a test:
 #                                   `if needs …; then`, for all of it: `needs … || skip`
 #   example PAGE TEXT               prints the code block of a page in docs/ that contains the text
@@ -157,7 +157,7 @@ limit() {
 
 repeated() {
     local divisor=10
-    [[ ! ${PACT_SANITIZED:-} ]] || divisor=40
+    [[ ! ${PACT_SANITIZED:-}${PACT_EMULATED:-} ]] || divisor=40
     [[ ! ${PACT_SOAK:-} ]] || divisor=1
     echo $((($1 + divisor - 1) / divisor))
 }

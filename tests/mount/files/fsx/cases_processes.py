@@ -78,7 +78,8 @@ def daemon_size(scene):
     expect('the size', daemon(os.fstat, fd).st_size, len(OLD))
 
 
-@case(2, 'the mount reads /proc no more often for the empty close of a process with {trait}', trait=BEFORE_OPEN)
+@case(2, 'the mount reads /proc no more often for the empty close of a process with {trait}', needs='descriptor_counts',
+      trait=BEFORE_OPEN)
 def cost(scene, trait):
     def reads_for(process):
         before = int(calls.get(f'/proc/{scene.worker()}/io').split()[5])
