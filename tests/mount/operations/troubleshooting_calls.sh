@@ -19,7 +19,7 @@ without() { # CALL ERRNO WORDS [OPTION...]
 without setsid EPERM 'leave the process group'
 without chdir EACCES 'leave the directory'
 without clone EAGAIN 'cannot start a worker' -f
-without unshare EPERM 'keeps files open' -f
+! needs expiring_names || without unshare EPERM 'keeps files open' -f
 without unshare EPERM 'raise no inotify' -f
 
 echo "# a daemon without /dev/null"

@@ -127,7 +127,8 @@ def shared_pages(scene, how):
     expect('what a new reader gets afterwards', third(calls.read_by_sendfile, third_fd, len(new), 1), new[1:])
 
 
-@case(6, 'the kernel copies pages that another descriptor has filled without a request, which limits this rule')
+# An old kernel keeps no pages of a file with direct I/O, and sends a request for each copy.
+@case(6, 'the kernel copies pages that another descriptor has filled without a request, which limits this rule', needs='shared_mappings')
 def kernel_pages(scene):
     def reads():
         counts = dict(line.split() for line in calls.get(scene.here('../.pact/calls')).decode().splitlines())
