@@ -1,9 +1,8 @@
 #!/bin/bash
 # The commands for sessions, members and restoring are killed halfway, and run twice at once.
-# shellcheck disable=SC2016,SC2317  # The steps are evaluated later.
+# shellcheck disable=SC2016,SC2034,SC2317  # The steps are evaluated later.
 # shellcheck source=tests/mount/pactctl/interrupted.common
 . "$(dirname "$0")/interrupted.common"
-installed jq || skip
 
 echo "# sessions"
 hold() {
@@ -54,8 +53,8 @@ check "restore, twice at once" is_restored
 echo "# members"
 join_members 2 3
 place=3=127.0.0.3:7281:7181
-members() { ctl -j status | jq -c '[.members[] | select(.role == "leader" or .role == "follower") | .id]'; }
-add() { ctl member add $place; eventually have_voters 1 2 3; }
+members() { ctl log | grep -oE ' members (add|remove) 3' | tail -n 1; }
+add() { ctl member add "$place"; eventually have_voters 1 2 3; }
 atomic add members 'member remove 3'
 resumable 'ctl member remove 3' members "member add $place"
 check "all members vote" eventually have_voters 1 2 3
