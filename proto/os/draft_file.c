@@ -15,7 +15,7 @@
 
 enum { NAMING_ATTEMPTS = 200, NAMING_PAUSE_MS = 10 };
 
-static bool is_open_as(int fd, const char *path)
+bool is_open_as(int fd, const char *path)
 {
     struct stat opened, named;
     return fstat(fd, &opened) == 0 && lstat(path, &named) == 0 && opened.st_dev == named.st_dev &&
@@ -110,8 +110,12 @@ int draft_file_publish(struct draft_file *draft, enum draft_naming naming)
 
 int draft_file_write(const char *path, const char *content, mode_t mode, enum draft_naming naming)
 {
+    return draft_file_write_bytes(path, content, strlen(content), mode, naming);
+}
+
+int draft_file_write_bytes(const char *path, const void *content, size_t len, mode_t mode, enum draft_naming naming)
+{
     struct draft_file draft;
-    const size_t len = strlen(content);
     int error = draft_file_open(&draft, path, mode);
     if (error != 0)
         return error;

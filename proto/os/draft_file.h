@@ -6,6 +6,7 @@
 #ifndef PACT_DRAFT_FILE_H
 #define PACT_DRAFT_FILE_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 struct draft_file {
@@ -23,8 +24,12 @@ int draft_file_open(struct draft_file *draft, const char *path, mode_t mode);
 int draft_file_publish(struct draft_file *draft, enum draft_naming naming);
 /* Opens, fills, publishes and closes a draft. Several processes may do that at once. */
 int draft_file_write(const char *path, const char *content, mode_t mode, enum draft_naming naming);
+int draft_file_write_bytes(const char *path, const void *content, size_t len, mode_t mode, enum draft_naming naming);
 
 /* Discards the draft unless it was published. */
 void draft_file_close(struct draft_file *draft);
+
+/* Returns whether `path` still names the open file. The previous holder of a lock may have removed the name. */
+bool is_open_as(int fd, const char *path);
 
 #endif

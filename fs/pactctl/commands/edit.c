@@ -1,9 +1,13 @@
 /* edit: opens a znode's data in the user's editor. The user's text is never lost: if it cannot be written back, the
  * temporary file stays and its path is printed. */
+#include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "fs/pactctl/commands/commands.h"
@@ -13,6 +17,7 @@
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
+#include "proto/os/draft_file.h"
 #include "proto/os/stderr_line.h"
 
 struct text {
@@ -27,6 +32,7 @@ struct editing {
     int64_t version;
     struct text before;
     char *directory, *copy; /* The local paths of the temporary directory and file. */
+    int lock; /* The locked directory, or -1. The editor inherits the lock, because the editor can outlive pactctl. */
 };
 
 static int read_node(struct editing *editing)
@@ -51,22 +57,47 @@ static int read_node(struct editing *editing)
 
 /* --- the copy --- */
 
+#define RANDOM_PART "XXXXXX"
+
+static const char *temporary_directory(void)
+{
+    const char *named = getenv("TMPDIR");
+    return named != NULL && *named != '\0' ? named : "/tmp";
+}
+
+/* Another edit can remove the empty directory before the lock is taken. */
+static int make_private_directory(struct editing *editing)
+{
+    for (;;) {
+        editing->directory = mem_format("%s/pactctl-%" PRIx64 "-" RANDOM_PART, temporary_directory(), editing->id);
+        if (mkdtemp(editing->directory) == NULL)
+            break;
+        editing->lock = open(editing->directory, O_RDONLY | O_DIRECTORY);
+        if (editing->lock < 0 && errno != ENOENT)
+            break;
+        if (editing->lock >= 0) {
+            if (flock(editing->lock, LOCK_EX) != 0 || is_open_as(editing->lock, editing->directory))
+                return EXIT_DONE;
+            close(editing->lock);
+            editing->lock = -1;
+        }
+        free(editing->directory);
+    }
+    return fail("%s: %s", editing->directory, strerror(errno));
+}
+
 /* The copy gets a private directory and the znode's own name, because editors choose their mode by the suffix. */
 static int make_copy(struct editing *editing)
 {
     struct where at = where_of(editing->path);
     uint32_t len = last_name_bytes(at);
-    const char *name = (const char *)at.path.at + at.path.len - len, *above = getenv("TMPDIR");
-    editing->directory = mem_format("%s/pactctl-XXXXXX", above != NULL && *above != '\0' ? above : "/tmp");
-    if (mkdtemp(editing->directory) == NULL)
-        return fail("%s: %s", editing->directory, strerror(errno));
+    const char *name = (const char *)at.path.at + at.path.len - len;
+    if (make_private_directory(editing) != EXIT_DONE)
+        return EXIT_FAILED;
     editing->copy = mem_format("%s/%.*s", editing->directory, len > 0 ? (int)len : 4, len > 0 ? name : "root");
-    int fd = open(editing->copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
-    bool written = file != NULL && fwrite(editing->before.at, 1, editing->before.len, file) == editing->before.len;
-    if (file != NULL && fclose(file) != 0)
-        written = false;
-    return written ? EXIT_DONE : fail("%s: %s", editing->copy, strerror(errno));
+    const int error =
+        draft_file_write_bytes(editing->copy, editing->before.at, editing->before.len, 0600, DRAFT_CREATES);
+    return error == 0 ? EXIT_DONE : fail("%s: %s", editing->copy, strerror(error));
 }
 
 /* Reads the edited file. Most editors add a final newline, which is removed if the original had none. */
@@ -94,6 +125,58 @@ static void remove_copy(const struct editing *editing)
         unlink(editing->copy);
     if (editing->directory != NULL)
         rmdir(editing->directory); /* This fails if the editor has left a file there. */
+}
+
+/* --- the copies of earlier edits --- */
+
+static bool is_same_text(const struct text *one, const struct text *other)
+{
+    return one->len == other->len && memcmp(one->at, other->at, one->len) == 0;
+}
+
+/* A second file may be an editor's record of unsaved changes, which needs the copy. */
+static bool has_only_known_text(const struct editing *earlier, DIR *directory, const struct text *now)
+{
+    struct text text = {0};
+    size_t files = 0;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+        files += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+    const bool is_known = files == 0 || (files == 1 && access(earlier->copy, F_OK) == 0 && read_copy(earlier, &text) &&
+                                         (is_same_text(&text, &earlier->before) || is_same_text(&text, now)));
+    free(text.at);
+    return is_known;
+}
+
+static void tidy_earlier_edit(const struct editing *editing, const char *name, const struct text *now)
+{
+    struct editing earlier = {.before = editing->before, .directory = mem_format("%s/%s", temporary_directory(), name)};
+    struct stat status;
+    earlier.copy = mem_format("%s%s", earlier.directory, strrchr(editing->copy, '/'));
+    const bool is_own = lstat(earlier.directory, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid();
+    DIR *directory = is_own ? opendir(earlier.directory) : NULL;
+    if (directory != NULL && flock(dirfd(directory), LOCK_EX | LOCK_NB) == 0) {
+        if (has_only_known_text(&earlier, directory, now))
+            remove_copy(&earlier);
+        else
+            stderr_line("pactctl", "an earlier edit has left other text in %s", earlier.directory);
+    }
+    if (directory != NULL)
+        closedir(directory);
+    free(earlier.directory);
+    free(earlier.copy);
+}
+
+/* `now` is the znode's present data. */
+static void tidy_earlier_edits(const struct editing *editing, const struct text *now)
+{
+    const char *own = strrchr(editing->directory, '/') + 1;
+    DIR *above = opendir(temporary_directory());
+    if (above == NULL)
+        return;
+    for (const struct dirent *entry; (entry = readdir(above)) != NULL;)
+        if (strlen(entry->d_name) == strlen(own) && strncmp(entry->d_name, own, strlen(own) - strlen(RANDOM_PART)) == 0)
+            tidy_earlier_edit(editing, entry->d_name, now);
+    closedir(above);
 }
 
 /* --- editing --- */
@@ -146,13 +229,15 @@ static int take_back(const struct editing *editing, int code)
     struct text text = {0};
     if (!read_copy(editing, &text))
         return EXIT_FAILED;
-    bool same = text.len == editing->before.len && memcmp(text.at, editing->before.at, text.len) == 0;
+    bool same = is_same_text(&text, &editing->before);
     if (code != EXIT_DONE)
         fail("%s: the editor failed, and nothing was written", editing->path);
     else if (same)
         stderr_line("pactctl", "%s: not changed", editing->path);
     else
         code = write_back(editing, &text);
+    if (code == EXIT_DONE)
+        tidy_earlier_edits(editing, &text);
     free(text.at);
     if (code == EXIT_DONE || same)
         remove_copy(editing);
@@ -166,11 +251,13 @@ static void free_editing(struct editing *editing)
     free(editing->before.at);
     free(editing->directory);
     free(editing->copy);
+    if (editing->lock >= 0)
+        close(editing->lock);
 }
 
 int command_edit(struct tool *tool, int count, char **words)
 {
-    struct editing editing = {.tool = tool};
+    struct editing editing = {.tool = tool, .lock = -1};
     struct runner runner;
     if (count != 2)
         return usage("edit takes a path");

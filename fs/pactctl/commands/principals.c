@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/commands/commands.h"
+#include "fs/pactctl/commands/new_key.h"
 #include "fs/pactctl/commands/principals.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
@@ -168,14 +168,12 @@ int principal_refuse_name(const char *name)
                  LIMIT_PRINCIPAL_BYTES);
 }
 
-int principal_submit(struct tool *tool, const struct request *request, const char *name)
+int principal_report(const struct tool *tool, const struct result *result, const char *name)
 {
-    struct result result;
-    tool_submit(tool, request, &result);
-    switch (result.code) {
+    switch (result->code) {
     case ERR_OK:
         if (tool->json)
-            json_print(json_pack("{s:s,s:I}", "name", name, "zxid", (json_int_t)result.zxid));
+            json_print(json_pack("{s:s,s:I}", "name", name, "zxid", (json_int_t)result->zxid));
         return EXIT_DONE;
     case ERR_BUSY:
         return fail("%s: a key cannot change its own permissions; use another key, such as replica.key", name);
@@ -184,25 +182,15 @@ int principal_submit(struct tool *tool, const struct request *request, const cha
     case ERR_INVALID:
         return principal_refuse_name(name);
     default:
-        return fail("%s: %s", name, error_text(result.code));
+        return fail("%s: %s", name, error_text(result->code));
     }
 }
 
-int principal_submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
-                              const char *path)
+int principal_submit(struct tool *tool, const struct request *request, const char *name)
 {
-    uint8_t public_key[PRINCIPAL_KEY_BYTES];
-    char text[256] = "";
-    if (!tool->keys.present)
-        return fail("the replicas run without a key, so every client has full access; start them with --key");
-    if (keys_make(path, &tool->keys, public_key, text, sizeof text) != ERR_OK)
-        return fail("%s", text);
-    *key = (struct bytes){public_key, sizeof public_key};
-    int code = principal_submit(tool, request, name);
-    *key = (struct bytes){0}; /* It pointed into this function's stack. */
-    if (code != EXIT_DONE)
-        unlink(path);
-    return code;
+    struct result result;
+    tool_submit(tool, request, &result);
+    return principal_report(tool, &result, name);
 }
 
 static bool parse_user(const char *text, struct op_grant *op)
@@ -243,10 +231,9 @@ static int run_grant(struct tool *tool, char **words, struct request *request, c
         return code;
     if (key_path == NULL && !known)
         return usage("%s is new: use --key-out FILE to create its key", name);
-    if (key_path != NULL && known && info.granted_keys > 0)
+    if (key_path != NULL && known && info.granted_keys > 0 && !new_key_is_pending(key_path))
         return usage("%s has a key already; use pactctl rekey to create another", name);
-    return key_path == NULL ? principal_submit(tool, request, name)
-                            : principal_submit_with_key(tool, request, &request->grant.key, name, key_path);
+    return key_path == NULL ? principal_submit(tool, request, name) : new_key_submit(tool, request, name, key_path);
 }
 
 int principal_parse_grant(const char *command, int count, char **words, struct request *request)
@@ -319,6 +306,5 @@ int command_rekey(struct tool *tool, int count, char **words)
     if (end && info.granted_keys == 0)
         return fail("%s has no newer key; create one with --key-out FILE first", name);
     struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
-    return end ? principal_submit(tool, &request, name)
-               : principal_submit_with_key(tool, &request, &request.rekey.key, name, key_path);
+    return end ? principal_submit(tool, &request, name) : new_key_submit(tool, &request, name, key_path);
 }

@@ -15,9 +15,7 @@ int principal_look_up(struct tool *tool, const char *name, bool *known, struct i
 int principal_check_directory(struct tool *tool, const char *path);
 /* Submits a grant, a revoke or a rekey. */
 int principal_submit(struct tool *tool, const struct request *request, const char *name);
-/* The same with a new key, which is written to `path`. `key` is the request's field for the public key. The file is
- * removed if the request fails. */
-int principal_submit_with_key(struct tool *tool, const struct request *request, struct bytes *key, const char *name,
-                              const char *path);
+/* Prints the result of such a request. */
+int principal_report(const struct tool *tool, const struct result *result, const char *name);
 
 #endif

@@ -1,8 +1,10 @@
 /* invite: prints an invitation with which another host joins this host's cluster. */
 #include <getopt.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <unistd.h>
 
+#include "fs/pactctl/commands/new_key.h"
 #include "fs/pactctl/commands/principals.h"
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/invitation.h"
@@ -75,11 +77,13 @@ static int grant_with_key(struct tool *tool, struct request *request, const char
         code = principal_check_directory(tool, path);
     if (code != EXIT_DONE)
         return code;
-    if (is_known && invitation->format == INVITATION_WITH_TOKEN)
+    const bool is_unfinished = !is_known || new_key_is_pending(key_path);
+    if (!is_unfinished && invitation->format == INVITATION_WITH_TOKEN)
         return principal_submit(tool, request, name);
-    if (!is_known || principal.granted_keys == 0) {
-        unlink(key_path); /* The principal was revoked, or an earlier invite was killed before the grant. */
-        code = principal_submit_with_key(tool, request, &request->grant.key, name, key_path);
+    if (is_unfinished || principal.granted_keys == 0) {
+        if (principal.granted_keys == 0)
+            unlink(key_path); /* The principal was revoked. */
+        code = new_key_submit(tool, request, name, key_path);
         return code == EXIT_DONE && invitation->format == INVITATION_WITH_KEYS
                    ? attach_key(tool, key_path, false, invitation)
                    : code;
@@ -237,6 +241,12 @@ int command_invite(struct tool *tool, int count, char **words)
     if (code != EXIT_DONE)
         return code;
     tool_update_servers(tool, invitation->servers);
+    signal(SIGPIPE, SIG_IGN);
     print_invitation(tool, &invite);
-    return EXIT_DONE;
+    if ((fflush(stdout) == 0 && !ferror(stdout)) || invite.id == 0)
+        return EXIT_DONE;
+    /* Nobody has got the token. The caller reports the failed output. */
+    const struct op_credential withdrawal = {.action = CREDENTIAL_WITHDRAW, .id = invite.id};
+    struct result result;
+    return credentials_submit(tool, &withdrawal, "cannot withdraw the invitation", "no such invitation", &result);
 }

@@ -97,9 +97,15 @@ void output_drop(struct output *output)
 
 int output_lock_directory(const char *path)
 {
-    const int fd = mkdir(path, 0700) == 0 || errno == EEXIST ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    if (fd >= 0 && flock(fd, LOCK_EX) == 0)
-        return fd;
+    struct stat locked;
+    int fd;
+    while ((fd = mkdir(path, 0700) == 0 || errno == EEXIST ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1) >=
+               0 &&
+           flock(fd, LOCK_EX) == 0) {
+        if (fstat(fd, &locked) != 0 || locked.st_nlink > 0 || inode_at(path) == locked.st_ino)
+            return fd;
+        close(fd); /* The previous holder has removed the directory. */
+    }
     fail("%s: %s", path, strerror(errno));
     if (fd >= 0)
         close(fd);

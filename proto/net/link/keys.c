@@ -16,6 +16,7 @@
 
 #include "proto/base/text.h"
 #include "proto/os/draft_file.h"
+#include "proto/os/replace_file.h"
 
 static const char replica_title[] = "pactfs replica key 1";
 static const char mount_title[] = "pactfs mount key 1";
@@ -151,23 +152,43 @@ static int write_file(const char *path, const char *content, char *text, size_t 
     return errno == 0 ? ERR_OK : fail_errno(path, text, text_len);
 }
 
+/* No replica can have used a mount.key whose replica.key never got its name. */
+static void remove_unfinished(const char *pending, const char *mount)
+{
+    char text[1];
+    struct link_keys of_replica, of_mount;
+    if (keys_read(pending, &of_replica, text, sizeof text) != ERR_OK)
+        return;
+    if (keys_read(mount, &of_mount, text, sizeof text) == ERR_OK &&
+        sodium_memcmp(of_mount.psk, of_replica.psk, LINK_KEY_BYTES) == 0)
+        unlink(mount);
+    unlink(pending);
+    sodium_memzero(&of_replica, sizeof of_replica);
+    sodium_memzero(&of_mount, sizeof of_mount);
+}
+
 /* `older`: the seed of the key before, in hex and with its line's end; or empty. */
 static int generate(const char *directory, const char *older, char *text, size_t text_len)
 {
-    char replica[4096], mount[4096], content[KEY_FILE_BYTES], first[HEX_BYTES + 1], second[HEX_BYTES + 1];
+    char pending[4096], replica[4096], mount[4096];
+    char content[KEY_FILE_BYTES], first[HEX_BYTES + 1], second[HEX_BYTES + 1];
     uint8_t seed[LINK_KEY_BYTES];
     struct link_keys keys;
     if (sodium_init() < 0)
         return fail_key(ERR_IO, directory, "no source of random numbers is available", text, text_len);
-    if (snprintf(replica, sizeof replica, "%s/replica.key", directory) >= (int)sizeof replica)
+    if (snprintf(pending, sizeof pending, "%s/replica.key" PENDING_KEY_SUFFIX, directory) >= (int)sizeof pending)
         return fail_key(ERR_NAME_TOO_LONG, directory, "the path is too long", text, text_len);
     snprintf(mount, sizeof mount, "%s/mount.key", directory);
+    snprintf(replica, sizeof replica, "%s/replica.key", directory);
+    if (lstat(replica, &(struct stat){0}) == 0)
+        return fail_key(ERR_EXISTS, replica, strerror(EEXIST), text, text_len);
+    remove_unfinished(pending, mount);
 
     randombytes_buf(seed, sizeof seed);
     derive(seed, &keys);
     sodium_bin2hex(first, sizeof first, seed, sizeof seed);
     snprintf(content, sizeof content, "%s\n%s\n%s", replica_title, first, older);
-    int err = write_file(replica, content, text, text_len);
+    int err = write_file(pending, content, text, text_len);
     if (err != ERR_OK)
         goto out;
     sodium_bin2hex(first, sizeof first, keys.psk, sizeof keys.psk);
@@ -175,7 +196,9 @@ static int generate(const char *directory, const char *older, char *text, size_t
     snprintf(content, sizeof content, "%s\n%s\n%s\n", mount_title, first, second);
     err = write_file(mount, content, text, text_len);
     if (err != ERR_OK)
-        unlink(replica); /* both or neither */
+        unlink(pending); /* both or neither */
+    else if (rename(pending, replica) != 0 || (errno = sync_name(AT_FDCWD, replica)) != 0)
+        err = fail_errno(replica, text, text_len);
 out:
     sodium_memzero(seed, sizeof seed);
     sodium_memzero(&keys, sizeof keys);

@@ -18,22 +18,20 @@ done
 atomic 'ctl apply --delete new /t; change=$(old_tree | grep -oP -- "--undo \K\S+")' tree 'revert --undo $change /t'
 for words in 'mkdir -p /t/x/y/z' 'rm -r /t/gone' 'import -f new.tar /t'; do resumable old_tree tree "$words"; done
 atomic 'ctl limits file=default' 'ctl limits | grep -i file' 'limits file=1M'
-# The copy of a killed edit stays, because it may hold the user's only text.
-mkdir drafts
-TMPDIR=$WORK/drafts VISUAL='sed -i s/1/5/' atomic old_tree tree 'edit /t/a'
-check "  the text that was not written is kept" grep -qx 5 drafts/*/a
+# The copy of an edit that loses a race stays until the next edit.
+TMPDIR=$WORK/out VISUAL='echo 5 >' atomic old_tree tree 'edit /t/a || { (($? == 137)) && exit 137; ctl edit /t/a; }'
 
 echo "# local files"
 atomic : 'ls -A out; tar -xOf out/f' 'export /t out/f'
 atomic 'echo old >out/f' 'tar -xOf out/f' 'export /t out/f'
 atomic 'echo old >out/f' 'ctl backup --check out/f | grep -c znodes' 'backup out/f'
 resumable 'ctl backup --retain 1 out' 'ctl backup --check out/pact* | grep -c znodes; wc -l out/m' 'backup --retain 1 --metrics out/m out'
-makes_key : 'wc -c out/*' 'keygen out'
+resumable : 'wc -c out/*' 'keygen out'
 
 echo "# keys"
 app() { ctl revoke app; ctl grant --key-out out/first app /t r; }
-makes_key 'ctl revoke app' 'ctl -k out/key get /t/a' 'grant --key-out out/key app /t r'
-makes_key app 'ctl -k out/key get /t/a; ctl -k out/first get /t/a' 'rekey --key-out out/key app'
+resumable 'ctl revoke app' 'ctl -k out/key get /t/a; ctl principals' 'grant --key-out out/key app /t r'
+resumable app 'ctl principals; ctl -k out/key get /t/a; ctl -k out/first get /t/a' 'rekey --key-out out/key app'
 atomic app 'ctl principals | grep -c app' 'revoke app'
 
 echo "# hosts"

@@ -57,6 +57,15 @@ members() { ctl log | grep -oE ' members (add|remove) 3' | tail -n 1; }
 add() { ctl member add "$place"; eventually have_voters 1 2 3; }
 atomic add members 'member remove 3'
 resumable 'ctl member remove 3' members "member add $place"
+# The replica stays where it is, and the list gets a wrong port for it.
+replacement() { ctl log | grep ' members replace 3' | tail -n 1 | grep -c :7281:; }
+is_misplaced() { ctl status | grep -q 127.0.0.3:7189; }
+misplace() {
+    "${pactctl[@]}" member replace 3=127.0.0.3:7289:7189 &
+    eventually is_misplaced
+    kill_hard $!
+}
+atomic misplace replacement "member replace $place"
 check "all members vote" eventually have_voters 1 2 3
 stop 1 2 3
 finish

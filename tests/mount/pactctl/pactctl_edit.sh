@@ -63,6 +63,18 @@ wait "$edit"
 check "ended by a signal" test $? = 143
 gives "  the text is kept" 10 kept number
 
+echo "# the copies of earlier edits"
+edits 0 true /number
+check "unwritten text is named" grep -qx "pactctl: an earlier edit has left other text in $(echo "$WORK"/tmp/*)" "$WORK/out"
+gives "  and stays" 10 kept number
+edits 0 "echo 10 >" /number
+check "  until the znode has that text" nothing_left
+edits 0 "EDITOR=true ${PACT_BIN@Q}/pactctl -s $SERVERS edit /number; sed -i s/10/11/" /number
+gives "an edit leaves the copy of a running edit alone" 11 ctl get /number
+edits 137 "touch \"\$1.swp\"; kill -9 \$PPID; :" /number
+edits 0 true /number
+gives "a copy stays with the editor's swap file" 11 kept number
+
 echo "# the rest"
 exits 1 "/nope: no such znode" ctl edit /nope
 exits 2 "edit takes a path" ctl edit
