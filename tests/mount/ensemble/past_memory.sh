@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../support/lib.sh"
 
 [[ ! ${PACT_SANITIZED:-} ]] || skip "a sanitizer's memory would be measured"
-m=$WORK/m small=$(repeated 1000000)
+m=$WORK/m small=$(limit 1000000 100000) # Fewer files would take less memory than costs_little allows.
 start_pactd
 ctl mkdir /pub /large /many >/dev/null
 head -c 300000 /dev/urandom >"$WORK/content"

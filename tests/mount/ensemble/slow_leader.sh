@@ -53,6 +53,7 @@ first=$(connection)
 slow_down 400ms "$slow"
 eventually is_outdone || fail "the replica does not become slow"
 check "each of 15 writes succeeds" xargs -n 1 mkdir < <(printf '%s\n' "$WORK"/m/d{1..15})
-check "the mount still has its first connection" test "$(connection)" == "$first"
+# A mount with a long round trip has a second connection while the mount looks for a nearer replica.
+check "the mount still has its first connection" grep -Fx "$first" <(connection)
 speed_up "$slow"
 finish

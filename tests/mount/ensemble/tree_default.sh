@@ -58,6 +58,7 @@ check "and gets the default once it has shrunk" eventually shows 'the default$'
 echo "# memory runs out"
 ctl limits tree=1G >/dev/null 2>&1
 check "a limit that is too high is logged" eventually logged 1 'warn the tree may grow to 1.0 GiB'
+allow 1 unlimited # The tree grows far beyond the size that was safe.
 fill 40 >/dev/null || fail "the tree does not grow"
 allow 1 $(($(mapped_kib 1) * 1030))
 check "memory that is short is logged" eventually logged 1 'error nearly out of memory'

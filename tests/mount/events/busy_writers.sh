@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common
 . "$(dirname "$0")/../support/ghost.common"
+[[ ! ${PACT_EMULATED:-} ]] || skip "an emulated processor cannot raise the events within a writer's longest wait of 500 ms"
 writers=(python3 -B "$(dirname "$0")/busy_writers.py")
 
 start_pactd

@@ -4,7 +4,7 @@
 # In a namespace of its own, so that what is shared is so with those of the test only.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-needs mounting_beneath || skip "what is below shows for a moment"
+needs mounting_beneath || skip "the kernel cannot mount beneath a mount, so what is below shows for a moment"
 
 outer=$WORK/outer mnt=$WORK/outer/mnt rounds=20
 mounted() { grep " $mnt " /proc/self/mounts; }

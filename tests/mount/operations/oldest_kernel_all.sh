@@ -1,4 +1,13 @@
 #!/bin/bash
-# Runs the tests of oldest_kernel.tests on Linux 5.10.
+# oldest_kernel_all.sh [PATTERN] runs the mount tests and the legacy tests of --all on Linux 5.10, or the matching ones. The guest
+# has no network, so the tests that download are left out. Under emulation on two idle processors, the run takes about three hours.
 # Label: soak
-exec "$(dirname "$0")/oldest_kernel.sh" "^(mount|legacy)[.]($(grep -v '^#' "$(dirname "$0")/oldest_kernel.tests" | xargs | tr ' ' '|'))$"
+. "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/operations/guest.common
+. "$(dirname "$0")/guest.common"
+# shellcheck source=tests/mount/operations/package.common
+. "$(dirname "$0")/package.common"
+prepare_guest bullseye
+check "the package is made outside the slow guest" make_package "$GUEST"
+check_guest "${1:-^(mount|legacy)[.]}" PACT_PACKAGE="$(echo "$GUEST"/*.deb)"
+finish

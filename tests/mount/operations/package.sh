@@ -17,6 +17,7 @@ trap 'umount -l "$WORK/root/proc" "$WORK/root/dev" "$WORK/root" "$WORK/upper" 2>
 check "proc and dev" eval 'mount -t proc proc "$WORK/root/proc" && mount --rbind /dev "$WORK/root/dev"'
 inside() { chroot "$WORK/root" "$@"; }
 cp "$package" "$WORK/root/pactfs.deb"
+inside rm -f /var/lib/man-db/auto-update # Otherwise dpkg has every manual page of the machine indexed.
 
 echo "# installed"
 check "dpkg installs it" inside dpkg -i /pactfs.deb
