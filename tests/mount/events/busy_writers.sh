@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common
 . "$(dirname "$0")/../support/ghost.common"
-[[ ! ${PACT_EMULATED:-} ]] || skip "an emulated processor cannot raise the events within a writer's longest wait of 500 ms"
 writers=(python3 -B "$(dirname "$0")/busy_writers.py")
 
 start_pactd
@@ -21,8 +20,12 @@ for directory in spool .; do
     check "a watcher of $directory hears of 500 files during $changes local changes" test "$changes" -le 250
     timed check "and the longest change takes $longest_ms ms" test "$longest_ms" -lt 1000
 done
-behind=$("${writers[@]}" txn "$A/queue" "$A/queue")
-check "a watcher is at most $behind of 8,000 entries behind local transactions" test "$behind" -le 3000
+behind=$("${writers[@]}" txn "$A/queue" "$A/queue") || fail "the events of local transactions do not arrive"
+if [[ ${PACT_EMULATED:-} ]]; then
+    leave_out "the writers' waits hold them to 400 entries a second, and an emulated processor raises fewer events"
+else
+    check "a watcher is at most $behind of 8,000 entries behind local transactions" test "$behind" -le 3000
+fi
 
 echo 1 >"$B/stuck/file"
 hold open "$B/stuck/file"
