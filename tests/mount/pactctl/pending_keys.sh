@@ -44,7 +44,7 @@ ctl invitations >before
 ctl invite >/dev/full 2>complaint
 check "invite fails without its output" test $? = 1
 check "  and leaves no invitation" diff before <(ctl invitations)
-mkdir 1/invited && exec {lock}<1/invited && flock $lock
+mkdir 1/invited && exec {lock}<1/invited && flock "$lock"
 "${pactctl[@]}" invite --grant team /a r >/dev/null {lock}<&- &
 eventually grep -qE -- "-> FLOCK .* $! " /proc/locks || fail "invite does not wait"
 rmdir 1/invited && exec {lock}<&-
