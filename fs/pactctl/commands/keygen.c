@@ -1,10 +1,10 @@
 /* keygen: makes the key files of an ensemble. */
+#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "fs/pactctl/commands/commands.h"
-#include "fs/pactctl/tool/output.h"
 #include "fs/pactctl/tool/pactctl.h"
 
 static json_t *key_path(const char *directory, const char *name)
@@ -25,13 +25,10 @@ int command_keygen(struct tool *tool, int count, char **words)
     if (count - optind != 1)
         return usage("keygen takes a directory");
     const char *directory = words[optind];
-    const int lock = output_lock_directory(directory);
-    if (lock < 0)
-        return EXIT_FAILED;
-    const int code = before != NULL ? keys_generate_after(before, directory, text, sizeof text)
-                                    : keys_generate(directory, text, sizeof text);
-    close(lock);
-    if (code != ERR_OK)
+    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
+        return fail("%s: %s", directory, strerror(errno));
+    if ((before != NULL ? keys_generate_after(before, directory, text, sizeof text)
+                        : keys_generate(directory, text, sizeof text)) != ERR_OK)
         return fail("%s", text);
     if (tool->json)
         json_print(json_pack("{s:o,s:o}", "replica_key", key_path(directory, "replica.key"), "mount_key",

@@ -12,6 +12,7 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "fs/pactctl/tool/write_behind.h"
+#include "proto/base/memory.h"
 
 enum { PRIVATE_MODE = 0600 };
 
@@ -95,19 +96,23 @@ void output_drop(struct output *output)
     *output = (struct output){0};
 }
 
-int output_lock_directory(const char *path)
+static int lock_directory_once(const char *path)
 {
-    struct stat locked;
-    int fd;
-    while ((fd = mkdir(path, 0700) == 0 || errno == EEXIST ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1) >=
-               0 &&
-           flock(fd, LOCK_EX) == 0) {
-        if (fstat(fd, &locked) != 0 || locked.st_nlink > 0 || inode_at(path) == locked.st_ino)
-            return fd;
-        close(fd); /* The previous holder has removed the directory. */
-    }
+    const int fd = mkdir(path, 0700) == 0 || errno == EEXIST ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (fd >= 0 && flock(fd, LOCK_EX) == 0)
+        return fd;
     fail("%s: %s", path, strerror(errno));
     if (fd >= 0)
         close(fd);
     return -1;
+}
+
+int output_lock_directory(const char *path)
+{
+    char *inside = mem_format("%s/", path); /* With the slash, a symlink is followed. */
+    int fd;
+    while ((fd = lock_directory_once(path)) >= 0 && !is_open_as(fd, inside))
+        close(fd); /* The previous holder has removed the directory. */
+    free(inside);
+    return fd;
 }

@@ -11,6 +11,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -157,14 +158,30 @@ static void remove_unfinished(const char *pending, const char *mount)
 {
     char text[1];
     struct link_keys of_replica, of_mount;
-    if (keys_read(pending, &of_replica, text, sizeof text) != ERR_OK)
+    const int fd = open(pending, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
         return;
-    if (keys_read(mount, &of_mount, text, sizeof text) == ERR_OK &&
-        sodium_memcmp(of_mount.psk, of_replica.psk, LINK_KEY_BYTES) == 0)
-        unlink(mount);
-    unlink(pending);
+    if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_open_as(fd, pending) &&
+        keys_read(pending, &of_replica, text, sizeof text) == ERR_OK) {
+        if (keys_read(mount, &of_mount, text, sizeof text) == ERR_OK &&
+            sodium_memcmp(of_mount.psk, of_replica.psk, LINK_KEY_BYTES) == 0)
+            unlink(mount);
+        unlink(pending);
+    }
+    close(fd);
     sodium_memzero(&of_replica, sizeof of_replica);
     sodium_memzero(&of_mount, sizeof of_mount);
+}
+
+/* The file is locked before it gets its name, so that no other call takes the file for abandoned. */
+static int publish_locked(struct draft_file *draft, const char *content, char *text, size_t text_len)
+{
+    (void)flock(draft->fd, LOCK_EX | LOCK_NB); /* A filesystem without locks can still hold a key. */
+    const size_t len = strlen(content);
+    errno = ENOSPC; /* A short write sets no errno. */
+    if (write(draft->fd, content, len) != (ssize_t)len || (errno = draft_file_publish(draft, DRAFT_CREATES)) != 0)
+        return fail_errno(draft->path, text, text_len);
+    return ERR_OK;
 }
 
 /* `older`: the seed of the key before, in hex and with its line's end; or empty. */
@@ -183,12 +200,16 @@ static int generate(const char *directory, const char *older, char *text, size_t
     if (lstat(replica, &(struct stat){0}) == 0)
         return fail_key(ERR_EXISTS, replica, strerror(EEXIST), text, text_len);
     remove_unfinished(pending, mount);
+    struct draft_file draft;
+    errno = draft_file_open(&draft, pending, 0600);
+    if (errno != 0)
+        return fail_errno(replica, text, text_len);
 
     randombytes_buf(seed, sizeof seed);
     derive(seed, &keys);
     sodium_bin2hex(first, sizeof first, seed, sizeof seed);
     snprintf(content, sizeof content, "%s\n%s\n%s", replica_title, first, older);
-    int err = write_file(pending, content, text, text_len);
+    int err = publish_locked(&draft, content, text, text_len);
     if (err != ERR_OK)
         goto out;
     sodium_bin2hex(first, sizeof first, keys.psk, sizeof keys.psk);
@@ -200,6 +221,7 @@ static int generate(const char *directory, const char *older, char *text, size_t
     else if (rename(pending, replica) != 0 || (errno = sync_name(AT_FDCWD, replica)) != 0)
         err = fail_errno(replica, text, text_len);
 out:
+    draft_file_close(&draft);
     sodium_memzero(seed, sizeof seed);
     sodium_memzero(&keys, sizeof keys);
     sodium_memzero(content, sizeof content);

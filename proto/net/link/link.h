@@ -45,8 +45,8 @@ struct link_keys {
 /* A key file has this suffix until the command that makes the key has done everything else. */
 #define PENDING_KEY_SUFFIX ".pending"
 
-/* Writes DIR/replica.key and DIR/mount.key, mode 0600, refusing to replace either (ERR_EXISTS). The files of an
- * unfinished call are removed, so the caller must exclude other calls for that directory. */
+/* Writes DIR/replica.key and DIR/mount.key, mode 0600, refusing to replace either (ERR_EXISTS). The files of a
+ * killed call are removed. Of two calls at once, one gets ERR_EXISTS. */
 int keys_generate(const char *directory, char *text, size_t text_len);
 /* The same for replicas that have a key: in the new replica.key that of the file `before` stays valid. */
 int keys_generate_after(const char *before, const char *directory, char *text, size_t text_len);

@@ -27,6 +27,8 @@ killed_at_rename keygen half
 cp -p foreign/mount.key half/
 exits 1 "mount.key: File exists" ctl keygen half
 check "keygen keeps a mount.key that it did not make" cmp foreign/mount.key half/mount.key
+mkdir locked
+check "keygen works in a directory that its caller has locked" timeout 60 flock locked "${pactctl[@]}" keygen locked
 
 echo "# the replica does not answer"
 strace -fo stopped -e trace=flock -e inject=flock:signal=STOP "${pactctl[@]}" grant --key-out late app /a r 2>complaint &
