@@ -35,7 +35,9 @@ int main(int argc, char **argv)
     /* Only pactd gets a variable, because pactd starts no program that could inherit the variable. */
     if (strcmp(PROGRAM, "pactd") == 0)
         setenv("SASL_PATH", in_libraries(self, "sasl2"), 0);
-    char *first[] = {argv[0], "--library-path", "$ORIGIN", "--argv0", self, in_libraries(self, PROGRAM)};
+    /* The name of the link that was started chooses the recipe. */
+    char *name = strcmp(PROGRAM, "pactfs-recipes") == 0 ? (char *)started : self;
+    char *first[] = {argv[0], "--library-path", "$ORIGIN", "--argv0", name, in_libraries(self, PROGRAM)};
     char **all = malloc(sizeof first + (size_t)argc * sizeof *argv);
     if (all == NULL)
         give_up(self);

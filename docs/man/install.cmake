@@ -1,4 +1,4 @@
-# Builds the manual pages from the Markdown in docs/, and installs them with the documents and the recipes.
+# Builds the manual pages from the Markdown in docs/, and installs them with the documents.
 find_program(LOWDOWN lowdown REQUIRED NO_CMAKE_FIND_ROOT_PATH)
 find_program(AWK awk REQUIRED NO_CMAKE_FIND_ROOT_PATH)
 
@@ -36,14 +36,3 @@ foreach(directory examples fs proto replica tests tests/bench tests/legacy)
   install(FILES ${pages} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${directory})
 endforeach()
 install(DIRECTORY examples/container examples/kubernetes examples/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-
-# Each recipe is also the command pactfs-NAME, in an installation and in the build directory. The prefix avoids the names of
-# other programs, such as Debian's barrier. The installed command is a copy, because minimal systems leave share/doc out.
-file(GLOB recipes LIST_DIRECTORIES false CONFIGURE_DEPENDS examples/*)
-list(FILTER recipes EXCLUDE REGEX "(/can-mount|/packages|/quickstart[^/]*|[.]service|[.]md)$") # The first three serve the build.
-install(PROGRAMS ${recipes} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-foreach(recipe ${recipes})
-  cmake_path(GET recipe FILENAME name)
-  configure_file(${recipe} ${PROJECT_BINARY_DIR}/pactfs-${name} COPYONLY)
-  install(PROGRAMS ${recipe} DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME pactfs-${name})
-endforeach()

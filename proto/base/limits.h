@@ -107,6 +107,18 @@
 #define LIMIT_PINNED_FETCHES        8u   /* waiting fetches of one client that outlive the removal of their file */
 #define LIMIT_NEXT_CONTENTS         256u /* files that a client truncates at once without having their content */
 
+/* The recipes (fs/recipes). */
+#define LIMIT_RECIPE_COUNT    999999u           /* the argument COUNT */
+#define LIMIT_RECIPE_WAIT_MS  (100000u * 1000u) /* the options --settle and --interval */
+#define LIMIT_RECIPE_LINKS    40u               /* symlinks in one path, as in the kernel */
+#define LIMIT_RECIPE_ENTRIES  10000000u         /* paths below a followed directory; more are an error */
+#define LIMIT_RECIPE_WRITERS  4096u             /* files of which a recipe remembers whether a write is under way */
+#define LIMIT_RECIPE_COMPARED (1u * KIB) /* config-render notices that a file this small was rewritten unchanged */
+#define RECIPE_ABSENT_MS      10000u     /* a followed path may lead nowhere for this long */
+#define RECIPE_RETRY_MS       5000u      /* a failed command is repeated after this */
+#define RECIPE_WRITE_PAUSE_MS 2500u      /* a writer that keeps its file open has finished after this pause */
+#define RECIPE_WRITE_MAX_MS   10000u     /* or after this time in all */
+
 /* Sessions. */
 #define LIMIT_SESSION_TIMEOUT_MIN_MS  1000u
 #define LIMIT_GRACE_MS                (24u * 3600u * 1000u)

@@ -4,6 +4,7 @@
 # With the build and the unit tests, they must stay under 8 minutes on two processors.
 set(mount_default
     readme examples recipes cannot_mount destdir released_cli                # the first look, the tour and the installation
+    recipes_program basic_examples
     posix written_files links mapped special control unborn small_rewrites   # files
     processes lost_writes                                                    # processes that share a file
     tokens ttl owner_watch txn                                               # sequences, lifetimes and transactions
@@ -26,7 +27,7 @@ set(mount_fast posix fsx one_process closing writeback written_files truncations
 set(mount_essential at backup borders crowd missed missed_by_name borders_by_name export fsx fsx_tree subscriptions links locks
                     members metrics one_process open_files posix processes restore session versions_reads versions_rights versions_sync
                     grace txn txn_lifetimes busy_writers zookeeper apply traffic lost_writes status_files outage_calls
-                    apply_others backup_rotation plain_twins sessions_end reloads)
+                    apply_others backup_rotation plain_twins sessions_end reloads recipes)
 
 # These make no mount and need no root, so they run on any machine.
 set(mount_unprivileged alerts backup clock import_check long_close pactctl_large pactctl_quotes refused_writes shares timed_checks

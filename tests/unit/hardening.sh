@@ -34,8 +34,8 @@ fi
 # _FORTIFY_SOURCE has no effect without optimisation.
 excused=fortify
 ! grep -qE '"command": .* -O([1-3sg]|fast)? .*/replica/pactd/' "$build/compile_commands.json" || excused=''
-for program in pactd pactfs pactctl; do
+for program in pactd pactfs pactctl pactfs-recipes; do
     found=$(lacking "$build/$program")
     [[ ! $found || $found == "$excused" ]] || { echo "FAIL: $program lacks: $found"; exit 1; }
 done
-echo "hardening: six missing protections found in a planted program; pactd, pactfs and pactctl are hardened"
+echo "hardening: six missing protections found in a planted program; the four programs are hardened"

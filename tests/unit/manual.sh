@@ -31,7 +31,7 @@ text_of() { mandoc -T utf8 "$1" | sed 's/.\x08//g'; }
 
 help_of() { if [[ $1 == pactctl ]]; then "$build/pactctl" help all; else "$build/$1" --help; fi; }
 helps=$(for program in pactd pactfs pactctl; do help_of $program; done)
-for page in "$man"/{pactd.8,pactfs.8,pactctl.1}; do
+for page in "$man"/{pactd.8,pactfs.8,pactctl.1,pactfs-recipes.1}; do
     text=$(text_of "$page")
     while read -r option; do
         grep -qF -- "$option" <<<"$text" || fault "$page does not tell $option"

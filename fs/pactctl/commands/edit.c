@@ -10,12 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/explain.h"
 #include "fs/pactctl/tool/long_names.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/os/draft_file.h"
 #include "proto/os/stderr_line.h"

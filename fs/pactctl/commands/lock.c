@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "fs/pactctl/commands/commands.h"
+#include "fs/pactctl/commands/local_mounts.h"
 #include "fs/pactctl/commands/locked_run.h"
-#include "fs/pactctl/job/local_mounts.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/mount_path.h"

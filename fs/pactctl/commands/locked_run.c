@@ -2,7 +2,7 @@
 
 #include <getopt.h>
 
-#include "fs/pactctl/job/local_mounts.h"
+#include "fs/pactctl/commands/local_mounts.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/quantity.h"
 #include "replica/view/view_read.h"

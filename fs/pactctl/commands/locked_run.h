@@ -5,7 +5,7 @@
 
 #include <stdatomic.h>
 
-#include "fs/pactctl/job/guard.h"
+#include "fs/job/guard.h"
 #include "fs/pactctl/tool/pactctl.h"
 
 struct locked_run {

@@ -4,11 +4,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
 #include "proto/os/clock.h"

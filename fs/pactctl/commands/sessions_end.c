@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/credentials.h"
 #include "fs/pactctl/tool/long_names.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/os/clock.h"
 
 enum { LOOK_MS = 250, MARGIN_MS = 2000 };

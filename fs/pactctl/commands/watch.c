@@ -13,6 +13,7 @@
 #include <uthash.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/job/runner.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/watch_gap.h"
 #include "fs/pactctl/commands/watch_route.h"
@@ -21,7 +22,6 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/mount_path.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/base/quantity.h"
 #include "proto/os/clock.h"

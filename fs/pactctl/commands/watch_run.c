@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/pactctl/commands/local_mounts.h"
 #include "fs/pactctl/commands/watch_run.h"
-#include "fs/pactctl/job/local_mounts.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"

@@ -2,8 +2,8 @@
 #ifndef PACT_WATCH_RUN_H
 #define PACT_WATCH_RUN_H
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/tool/pactctl.h"
-#include "fs/pactctl/tool/runner.h"
 
 struct watch_run;
 

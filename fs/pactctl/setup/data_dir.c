@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/tool/pactctl.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "replica/backup/restored.h"

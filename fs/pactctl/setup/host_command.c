@@ -3,13 +3,13 @@
 #include <stdio.h>
 
 #include "fs/client/text/escape.h"
+#include "fs/job/runner.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/host_key.h"
 #include "fs/pactctl/setup/host_revoke.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/quantity.h"
 #include "proto/os/clock.h"
 

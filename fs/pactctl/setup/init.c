@@ -2,11 +2,11 @@
 #include <getopt.h>
 #include <unistd.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/setup/setup.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 

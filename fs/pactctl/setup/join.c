@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "fs/client/server_file.h"
+#include "fs/job/runner.h"
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/host.h"
@@ -16,7 +17,6 @@
 #include "fs/pactctl/setup/redeem.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/net/port.h"
 

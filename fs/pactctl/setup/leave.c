@@ -5,6 +5,7 @@
 #include <getopt.h>
 #include <unistd.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/data_dir.h"
@@ -13,7 +14,6 @@
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 
 #define WITH_FORCE "; --force leaves all the same"

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fs/job/runner.h"
 #include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/mounts.h"
@@ -16,7 +17,6 @@
 #include "fs/pactctl/setup/remaining_access.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
-#include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
 #include "proto/os/clock.h"

@@ -10,11 +10,12 @@
 #include "fs/client/client.h"
 #include "fs/client/servers.h"
 #include "fs/client/txn/operation.h"
+#include "fs/job/message.h"
+#include "fs/job/runner.h"
 
 #define DEFAULT_SERVERS    "127.0.0.1:7181"
 #define DEFAULT_CONFIG_DIR "/etc/pactfs"
 
-enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 enum { READY_TIMEOUT_MS = 10000 };
 
 struct tool {
@@ -42,12 +43,6 @@ struct tool {
 
     struct client *client; /* set by the functions of connect.h */
 };
-
-/* Prints "pactctl: …" to stderr as one escaped line, and returns EXIT_FAILED or EXIT_USAGE. */
-int fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
-int usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* Returns EXIT_DONE for NULL. Otherwise works like usage(), and frees the message. */
-int usage_if(char *message);
 
 /* --- connect.c --- */
 
@@ -182,10 +177,5 @@ json_t *json_text(const void *at, size_t len);
 /* Prints the object on one line, flushes the output, and releases the object. If a string or an array of strings is not
  * valid UTF-8, the key KEY_base64 is added with the exact bytes. */
 void json_print(json_t *object);
-
-/* These serve commands that run until SIGINT, SIGTERM or SIGHUP, and then close their session. Call block_signals
- * before connecting, because connecting starts threads. */
-void block_signals(void);
-void wait_for_signal(void);
 
 #endif

@@ -47,7 +47,7 @@ ROWS = {
 UNWRAPPED = 'flock', 'flock 9', 'fcntl', '{owner}'
 OWN_SESSION = 'pactctl lock', 'pactctl elect'
 QUEUES = 'work-queue', 'priority-queue'
-GO_ON_AFTERWARDS = *QUEUES, 'double-barrier'  # These stay shells, which any signal ends.
+GO_ON_AFTERWARDS = *QUEUES, 'double-barrier'  # Any signal ends these recipes.
 
 # The work is done by a child that ignores signals, and also tries to get round the fence with another lock. $O is a
 # directory outside the mounts, where a lock shows that a process lives.

@@ -24,7 +24,7 @@ check "the archive names no directory of the build" not grep -rlF "$SOURCES/buil
 check "the manual, the units and the licenses are there" old 'ls share/man/man8/pactd.8 share/doc/pactfs/docs/install.md lib/systemd/system/pactd.service
     cd share/doc/pactfs/licenses; grep ^libfuse VERSIONS; ls common-licenses/LGPL-2.1 $(cut -d " " -f 1 VERSIONS)'
 cp -a "$top" "$WORK/bare"
-for program in pactd pactfs pactctl; do
+for program in pactd pactfs pactctl pactfs-queue-lock; do
     check "$program starts in a root that has nothing else" chroot "$WORK/bare" /bin/$program --version
 done
 

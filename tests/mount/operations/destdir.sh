@@ -23,7 +23,7 @@ has_link_targets() {
     done < <(grep -roP --include='*.md' '\]\(\K[^):#]+(?=[)#])' "$prefix/share/doc/pactfs")
 }
 check "each link of the installed pages has its target" has_link_targets
-for page in man1/pactctl.1 man7/pactfs-{operations,semantics,zookeeper}.7 man8/pact{d,fs}.8; do
+for page in man1/pact{ctl,fs-recipes,fs-queue-lock}.1 man7/pactfs-{operations,semantics,zookeeper}.7 man8/pact{d,fs}.8; do
     check "$page is installed" grep -q '^\.TH' "$prefix/share/man/$page"
 done
 DATA=$WORK/embedded start_embedded "$WORK/mnt"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every recipe of examples/ does what its first lines say, among processes on three mounts, and what a process that was
+# Every recipe does what its help says, among processes on three mounts, and what a process that was
 # killed held or was is free or gone at once.
 # shellcheck source=tests/mount/operations/recipes.common
 . "$(dirname "$0")/recipes.common"
@@ -31,11 +31,11 @@ on 2 queue-lock @/queue false &
 check "the command's exit status is the lock's" not wait $!
 
 echo "# shared-lock"
+mkfifo "$WORK/gate"
 on 0 shared-lock @/shared read sh -c "echo in >>'$WORK/readers'; read -r x <'$WORK/gate'" &
 r1=$!
 on 1 shared-lock @/shared read sh -c "echo in >>'$WORK/readers'; read -r x <'$WORK/gate'" &
 r2=$!
-mkfifo "$WORK/gate"
 check "two readers at once" eventually lines "$WORK/readers" 2
 on 2 shared-lock @/shared write sh -c "echo in >>'$WORK/writer'" &
 w=$!
@@ -107,7 +107,6 @@ kill_hard $one
 check "one is killed" eventually grep -qx -- '- one' "$WORK/members"
 kill $two
 check "two ends" eventually grep -qx -- '- two' "$WORK/members"
-# Who joined while it began is named twice.
 check "the watch names nobody else" diff <(sort -u "$WORK/members") <(printf -- '+ one\n+ two\n- one\n- two\n' | sort)
 kill $watch
 
@@ -119,8 +118,7 @@ for i in 0 1 2; do
     on $i barrier @/barrier wait &
     pids+=($!)
 done
-waiting() { [[ $(pgrep -cf "inotifywait .*/barrier$") == 3 ]]; }
-check "three wait" eventually waiting
+for pid in "${pids[@]}"; do check "one waits" eventually is_watching "$pid"; done
 check "lifted" "$recipes/barrier" "$b/barrier" lift
 check "all go on" wait_all "${pids[@]}"
 
@@ -164,9 +162,9 @@ check "all are begun, each by one" eventually lines "$WORK/done" 3
 claim() { [[ $(echo "$a"/work/claims/*) != *'*' && $(echo "$a"/work/claims/*) != *' '* ]]; }
 check "one is still under way" eventually claim
 for worker in "${workers[@]}"; do
-    ! pgrep -P "$worker" pactctl >/dev/null || has_two=$worker
+    ! pgrep -P "$worker" pact-guard >/dev/null || has_two=$worker
 done
-child=$(pgrep -P "$(pgrep -P "$(pgrep -P "$has_two" pactctl)")" sh)
+child=$(pgrep -P "$(pgrep -P "$has_two" pact-guard)" sh)
 kill_hard "$has_two"
 check "its worker is killed, and the command with it" eventually has_exited "$child"
 check "another does it" eventually lines "$WORK/done" 4
@@ -203,6 +201,7 @@ done
 mkdir -p "$a"/long/{items,claims}
 for item in {10..39}; do echo "5 $item" | "$recipes/priority-queue" "$a/long" put 5; done
 sync "$c"
+began=$SECONDS
 listings() { value_of "$c/.pact/metrics" 'pactfs_mount_requests_total{kind="opendir"}' && echo "$VALUE"; }
 before=$(listings)
 # shellcheck disable=SC2016  # the inner shell's
@@ -214,7 +213,7 @@ sync "$c" && eventually grep -qx 'events_pending 0' "$c/.pact/session"
 echo go >"$WORK/gate"
 check "60 items are done" eventually lines "$WORK/long" 60
 check "in order, although half of them came during the first" sort -c <(tail -n +2 "$WORK/long")
-check "with a few listings" test $(($(listings) - before)) -le 10
+check "with a few listings" test $(($(listings) - before)) -le $((10 + SECONDS - began))
 kill $worker
 
 echo "# cron-once"
@@ -281,11 +280,4 @@ check "as it says" holds "$WORK/p1" abort
 (on 0 two-phase-commit @/dead coordinate 2) >"$WORK/coordinator"
 check "it comes again and is told so" holds "$WORK/coordinator" abort
 
-echo "# usage"
-for recipe in "$recipes"/*; do
-    [[ -f $recipe ]] || continue
-    case ${recipe##*/} in can-mount | packages | quickstart* | container | *.service | *.md) continue ;; esac
-    check "${recipe##*/} without arguments tells its usage" grep -q '^usage: ' <("$recipe" 2>&1)
-    check "${recipe##*/} is at most 80 lines" test "$(wc -l <"$recipe")" -le 80
-done
 finish

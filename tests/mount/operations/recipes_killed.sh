@@ -3,8 +3,8 @@
 # shellcheck source=tests/mount/operations/recipes.common
 . "$(dirname "$0")/recipes.common"
 cd "$WORK" || fail "no directory"
-helpers() { pgrep -r R,S,D -x 'inotifywait|sleep|pactctl|pact-guard'; }
-is_waiting() { pgrep -r S -s "$1" -x 'inotifywait|sleep' || has_exited "$1"; }
+helpers() { pgrep -r R,S,D -f '^sleep |/pactfs-recipes '; }
+is_waiting() { is_watching "$1" || pgrep -r S -s "$1" -x sleep || has_exited "$1"; }
 has_left() { [[ $(find "$a/r" -mindepth 1 -printf '%P\n' | sort | xargs) == "$1" ]]; }
 
 killed() { # NAMES-THAT-STAY RECIPE ARGUMENT...
@@ -44,15 +44,15 @@ for recipe in work-queue priority-queue; do
 done
 
 echo "# a long item whose writer is killed"
-mkfifo input
-on 0 work-queue @/r put <input &
-writer=$!
-exec 3>input
-head -c 2M /dev/zero >&3
+# The writer stops in place of the rename that would publish its item.
+head -c 2M /dev/zero >input
+strace -o stopped -e trace=/^rename -e inject=/^rename:error=EIO:signal=STOP "$recipes/work-queue" "$a/r" put <input &
+tracer=$!
+check "the writer has written its item" eventually grep -q 'stopped by SIGSTOP' stopped
 echo first | "$recipes/work-queue" "$a/r" put
 check "another writer leaves the unfinished item alone" test "$(find "$a/r" -name 'put-*' | wc -l)" = 2
-kill_hard $writer
-exec 3>&-
+kill -9 "$(pgrep -P $tracer)"
+wait $tracer 2>/dev/null
 eventually not compgen -G "$a/r/*.writer"
 echo second | "$recipes/work-queue" "$a/r" put
 check "the next writer removes the unfinished item" not compgen -G "$a/r/put-*"

@@ -3,7 +3,7 @@
 # shellcheck source=tests/mount/operations/recipes.common
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 . "$(dirname "$0")/recipes.common"
-installed nginx curl inotifywait || skip
+installed nginx curl || skip
 
 cd "$WORK" || exit 1
 export PACTFS_SERVERS=$SERVERS
@@ -112,5 +112,4 @@ two-phase-commit coordinate 1
 work-queue put
 END
 check "and none writes there" rmdir bare
-pkill -x inotifywait # The pid namespace has only the processes of this test.
 finish

@@ -80,7 +80,7 @@ eventually grep -qx one "$WORK/loaded"
 mkdir "$m/config/"$'y\nUNMOUNT'
 echo two >"$m/config/web"
 check "config-reload takes no name for an event" eventually grep -qx two "$WORK/loaded"
-rm -r "$m/web" "$m/group" "$m/config" # The recipes end with their directories.
+kill "${recipe_pids[@]}"
 wait "${recipe_pids[@]}"
 
 stop_mount "$m"

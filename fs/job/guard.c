@@ -1,7 +1,8 @@
-#include "fs/pactctl/job/guard.h"
+#include "fs/job/guard.h"
 
 #include <errno.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -9,7 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/pactctl/tool/pactctl.h"
+#include "fs/job/message.h"
+#include "proto/base/errors.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
 
@@ -54,7 +56,8 @@ static void let_drain(struct guard *guard, pid_t wrapper)
         if (runner_is_draining(runner))
             until_ms = last_ms;
         if (clock_boot_ms() >= number_min(until_ms, guard->orders->until_ms)) {
-            fail("warning: ending the processes that have outlived %s; -o leaves them running", guard->command[0]);
+            fail("warning: ending the processes that have outlived %s; -o of pactctl leaves them running",
+                 guard->command[0]);
             return;
         }
         runner_wait(runner, number_min(until_ms, guard->orders->until_ms));
@@ -69,6 +72,7 @@ _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
     prctl(PR_SET_PDEATHSIG, SIGCHLD);
     runner_after_fork(runner, wrapper);
     runner->relay = guard->relay;
+    runner->redirections = guard->redirections;
     await_start(orders, wrapper);
     runner->kill_after_ms = orders->kill_after_ms;
     if (orders->variable[0])
@@ -88,7 +92,7 @@ _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
     _exit(runner_end(runner, runner->status));
 }
 
-/* --- in pactctl --- */
+/* --- in the wrapper --- */
 
 int guard_begin(struct guard *guard)
 {
@@ -151,11 +155,18 @@ int guard_run(struct guard *guard, const char *place, int (*renew)(void *arg, st
     return orders->state == JOB_LAPSED ? tell_lost_place(guard, place, code) : status;
 }
 
+bool guard_kept_place(const struct guard *guard)
+{
+    return guard->pid > 0 && guard->orders->state == JOB_ENDED;
+}
+
 int guard_end(struct guard *guard, int code)
 {
     if (guard->pid > 0 && guard->orders->state == JOB_WAITS && waitpid(guard->pid, NULL, WNOHANG) == 0) {
         kill(guard->pid, SIGKILL);
         waitpid(guard->pid, NULL, 0);
     }
+    if (guard->orders != MAP_FAILED)
+        munmap(guard->orders, sizeof *guard->orders);
     return runner_end(&guard->runner, code);
 }

@@ -1,15 +1,22 @@
-/* Prints the error messages of all commands. */
+#include "fs/job/message.h"
+
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "fs/pactctl/tool/pactctl.h"
 #include "proto/os/stderr_line.h"
+
+static const char *program = "pactctl";
+
+void message_set_program(const char *name)
+{
+    program = name;
+}
 
 int fail(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    stderr_vline("pactctl", format, arguments);
+    stderr_vline(program, format, arguments);
     va_end(arguments);
     return EXIT_FAILED;
 }
@@ -18,7 +25,7 @@ int usage(const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    stderr_vline("pactctl", format, arguments);
+    stderr_vline(program, format, arguments);
     va_end(arguments);
     return EXIT_USAGE;
 }

@@ -3,10 +3,7 @@
 #define PACT_LOCAL_MOUNTS_H
 
 #include "fs/client/text/lease_text.h"
-#include "fs/pactctl/tool/runner.h"
-
-/* Reads the lease through a descriptor of a mount. Returns 0 or an errno, which is ENODATA for an older mount. */
-int local_mount_lease(int fd, struct lease *lease);
+#include "fs/job/runner.h"
 
 /* Waits until the cluster's mounts in this mount namespace show all that was committed before. Returns ERR_OK,
  * INTERRUPTED after a signal, or NO_QUORUM after a message. Unless it `must`, it waits briefly, says nothing, and

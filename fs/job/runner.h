@@ -19,8 +19,15 @@ enum relay {
     RELAY_TO_CHILD,
 };
 
+/* What a command gets in place of this process's own. The descriptors are borrowed, and 0 or NULL changes nothing. */
+struct redirections {
+    int input, output;
+    const char *directory;
+};
+
 struct runner {
     enum relay relay;
+    struct redirections redirections;
     pid_t sender;           /* Unless it is 0, only the signals of this process and of the command count. */
     uint32_t kill_after_ms; /* The time between SIGTERM and SIGKILL. */
     int fatal_signal;       /* The signal that has ended the last command, or 0. */
@@ -29,7 +36,7 @@ struct runner {
     struct rlimit files;
     pid_t child;      /* 0 if no command runs. */
     int status;       /* The exit code of the last command. */
-    int signal;       /* The signal that asked pactctl to end. It is 0 if none came, or if the command handled it. */
+    int signal;       /* The signal that asked for the end. It is 0 if none came, or if the command handled it. */
     bool told_to_end; /* Such a signal came, even if the command handled it. */
 };
 
@@ -37,10 +44,17 @@ struct runner {
 bool is_interrupted(void);
 void pause_ms(unsigned ms);
 
+/* These serve commands that run until SIGINT, SIGTERM or SIGHUP, and then close their session. Call block_signals
+ * before connecting, because connecting starts threads. */
+void block_signals(void);
+void wait_for_signal(void);
+
 /* Call it before connecting, so that the client's threads inherit the blocked signals. */
 void runner_begin(struct runner *runner);
 /* Also passes on the signals that programs give a meaning, such as SIGUSR1. Call it before connecting too. */
 void runner_relay_more(struct runner *runner);
+/* Gives each signal but SIGCHLD the effect that the signal had before runner_begin. It may follow runner_end. */
+void runner_restore_signals(const struct runner *runner);
 /* Makes a copy of the runner independent of the parent's. */
 void runner_after_fork(struct runner *runner, pid_t sender);
 /* Call it last, after the session is closed. If runner->signal is set, the process ends with that signal, so that a

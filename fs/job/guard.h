@@ -1,21 +1,22 @@
 /* guard.h - a second process that runs a job, and ends the job when its place is no longer certain.
  *
- * pactctl may be killed, stopped, or blocked by a mount. So pactctl only renews a deadline. The guard ends the job at
- * that deadline, or when pactctl has gone. The guard has a session of its own, so a signal to the job's process group
- * does not reach it. */
+ * The wrapper, which is pactctl or a recipe, may be killed, stopped, or blocked by a mount. So the wrapper only renews
+ * a deadline. The guard ends the job at that deadline, or when the wrapper has gone. The guard has a session of its
+ * own, so a signal to the job's process group does not reach it. */
 #ifndef PACT_GUARD_H
 #define PACT_GUARD_H
 
 #include "fs/client/text/lease_text.h"
-#include "fs/pactctl/tool/runner.h"
+#include "fs/job/runner.h"
 
 struct guard {
     /* The caller sets these. */
     char *const *command;
     bool leaves_orphans; /* What the command has started may outlive the command's own end. */
     enum relay relay;
+    struct redirections redirections;
 
-    struct runner runner; /* pactctl's own. Its child is the guard, once the job has started. */
+    struct runner runner; /* The wrapper's own. Its child is the guard, once the job has started. */
     pid_t pid;
     struct guard_orders *orders; /* Shared with the guard. */
 };
@@ -28,6 +29,8 @@ void guard_export(struct guard *guard, const char *name, const char *value);
 /* Runs the job to its end, and returns the exit code. `renew` returns ERR_OK with the lease, SESSION_EXPIRED, or
  * another error if the place was taken away. It is also called after runner_wake. A message names the `place`. */
 int guard_run(struct guard *guard, const char *place, int (*renew)(void *arg, struct lease *lease), void *arg);
+/* Returns whether the job has run, and has ended while its place was certain. Call it before guard_end. */
+bool guard_kept_place(const struct guard *guard);
 /* Works like runner_end. */
 int guard_end(struct guard *guard, int code);
 

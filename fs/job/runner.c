@@ -1,4 +1,4 @@
-#include "fs/pactctl/tool/runner.h"
+#include "fs/job/runner.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/pactctl/tool/pactctl.h"
+#include "fs/job/message.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "proto/os/signals.h"
@@ -82,6 +82,13 @@ void runner_relay_more(struct runner *runner)
     signalfd(runner->signals, &set, 0);
 }
 
+void runner_restore_signals(const struct runner *runner)
+{
+    sigset_t mask = runner->mask;
+    sigaddset(&mask, SIGCHLD);
+    pthread_sigmask(SIG_SETMASK, &mask, NULL);
+}
+
 void runner_after_fork(struct runner *runner, pid_t sender)
 {
     close(runner->wake);
@@ -143,8 +150,8 @@ static void tell_unsignalled(pid_t pid)
         return;
     has_told = true;
     fail("process %d belongs to another user and cannot be ended, so it may run beside the next holder: "
-         "end it as root, and put sudo before pactctl",
-         pid);
+         "end it as root, and put sudo before %s",
+         pid, program_invocation_short_name);
 }
 
 /* A parent gets the signal before its children, or a script would go on to its next command. */
@@ -242,7 +249,14 @@ enum runner_event runner_wait(struct runner *runner, uint64_t until_ms)
 
 /* --- the command --- */
 
-/* Executes the command in the child process. The child must not outlive pactctl, whose session it relies on. */
+static bool apply_redirections(const struct redirections *to)
+{
+    return (to->input == 0 || dup2(to->input, STDIN_FILENO) >= 0) &&
+           (to->output == 0 || dup2(to->output, STDOUT_FILENO) >= 0) &&
+           (to->directory == NULL || chdir(to->directory) == 0);
+}
+
+/* Executes the command in the child process. The child must not outlive its parent, whose lock it relies on. */
 _Noreturn static void become(const struct runner *runner, char *const *command, pid_t parent, int failure)
 {
     prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -250,7 +264,8 @@ _Noreturn static void become(const struct runner *runner, char *const *command, 
         _exit(EXIT_SIGNAL + SIGTERM);
     setrlimit(RLIMIT_NOFILE, &runner->files);
     pthread_sigmask(SIG_SETMASK, &runner->mask, NULL);
-    execvp(command[0], command);
+    if (apply_redirections(&runner->redirections))
+        execvp(command[0], command);
     int err = errno;
     if (write(failure, &err, sizeof err) < 0)
         _exit(EXIT_NOT_RUNNABLE);

@@ -1,5 +1,5 @@
 /* A call to a mount can block beyond any signal, so a child process makes the calls for each mount. */
-#include "fs/pactctl/job/local_mounts.h"
+#include "fs/pactctl/commands/local_mounts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +13,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "fs/job/mount_lease.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -33,14 +34,6 @@ struct local_mounts {
     size_t count, room;
     _Atomic enum sync_state *states; /* Shared with the askers. */
 };
-
-int local_mount_lease(int fd, struct lease *lease)
-{
-    char text[LEASE_TEXT_BYTES] = "";
-    if (fgetxattr(fd, LEASE_XATTR, text, sizeof text - 1) < 0)
-        return errno;
-    return lease_parse(text, lease) ? 0 : ENODATA;
-}
 
 /* The bind mounts of one mount need only one sync. */
 static void list_mounts(struct local_mounts *mounts)
@@ -77,7 +70,7 @@ static bool try_sync(const char *point, const uint8_t *cluster, _Atomic enum syn
     const int fd = open_mount(point);
     if (fd < 0)
         return errno != ETIMEDOUT && access(point, X_OK) != 0;
-    const bool names_cluster = local_mount_lease(fd, &lease) == 0;
+    const bool names_cluster = mount_lease_read(fd, &lease) == 0;
     const bool is_other = names_cluster && memcmp(lease.cluster, cluster, sizeof lease.cluster) != 0;
     if (names_cluster && !is_other)
         *state = SYNC_BEHIND;
@@ -159,7 +152,7 @@ static uint64_t ask_root(const char *point, const uint8_t *cluster)
     char id[32] = "";
     const int fd = open_mount(point);
     const bool is_ours =
-        fd >= 0 && local_mount_lease(fd, &lease) == 0 && memcmp(lease.cluster, cluster, sizeof lease.cluster) == 0;
+        fd >= 0 && mount_lease_read(fd, &lease) == 0 && memcmp(lease.cluster, cluster, sizeof lease.cluster) == 0;
     return is_ours && fgetxattr(fd, "user.pact.id", id, sizeof id - 1) > 0 ? strtoull(id, NULL, 10) : 0;
 }
 

@@ -1,0 +1,48 @@
+#include "fs/job/mount_lease.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "proto/base/errors.h"
+#include "proto/base/memory.h"
+
+int mount_lease_read(int fd, struct lease *lease)
+{
+    char text[LEASE_TEXT_BYTES] = "";
+    if (fgetxattr(fd, LEASE_XATTR, text, sizeof text - 1) < 0)
+        return errno;
+    return lease_parse(text, lease) ? 0 : ENODATA;
+}
+
+int mount_lease_open(const char *path)
+{
+    char *data = mem_format("%s/.pact/data", path);
+    const int fd = open(data, O_RDONLY | O_CLOEXEC);
+    free(data);
+    if (fd < 0)
+        return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (flock(fd, LOCK_SH | LOCK_NB) == 0 || errno == EWOULDBLOCK)
+        return fd;
+    const int error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+/* An older mount has no lease, so only the removal of the node ends the job there. */
+int mount_lease_renew(void *arg, struct lease *lease)
+{
+    const int fd = *(const int *)arg, error = mount_lease_read(fd, lease);
+    struct stat node;
+    if (error == ENODATA) {
+        *lease = (struct lease){.remaining_ms = UINT32_MAX, .timeout_ms = DEFAULT_SESSION_TIMEOUT_MS};
+        return fstat(fd, &node) == 0 && node.st_nlink > 0 ? ERR_OK : ERR_NO_NODE;
+    }
+    if (error == 0)
+        return ERR_OK;
+    return error == ENOENT || error == EACCES ? ERR_NO_NODE : ERR_SESSION_EXPIRED;
+}

@@ -1,0 +1,15 @@
+/* mount_lease.h - asks a mount how long a znode or a lock of this process is certain. */
+#ifndef PACT_MOUNT_LEASE_H
+#define PACT_MOUNT_LEASE_H
+
+#include "fs/client/text/lease_text.h"
+
+/* Opens an owned znode or a locked file. An owned directory then stays while any process has the descriptor, even if
+ * the owner is killed. Returns -1 and sets errno on failure. */
+int mount_lease_open(const char *path);
+/* Reads the lease through a descriptor of a mount. Returns 0 or an errno, which is ENODATA for an older mount. */
+int mount_lease_read(int fd, struct lease *lease);
+/* The `renew` of guard_run. `arg` points to a descriptor of the znode. */
+int mount_lease_renew(void *arg, struct lease *lease);
+
+#endif

@@ -1,0 +1,27 @@
+/* arguments.h - checks a recipe's arguments. A word is NULL if it is missing. */
+#ifndef PACT_RECIPES_ARGUMENTS_H
+#define PACT_RECIPES_ARGUMENTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+bool word_is(const char *word, const char *expected);
+
+/* The following functions take words from the front of `*words`. Each prints a message if it returns false. */
+
+/* `what` names the argument in the message. An empty word is refused. */
+bool take_word(char ***words, const char *what, const char **word);
+/* A path cannot begin with a hyphen, because such a word is usually a mistyped option. */
+bool take_path(char ***words, const char *what, const char **path);
+/* Takes one component of a path. */
+bool take_entry_name(char ***words, const char **name);
+/* `choices` is a list such as "read|write". */
+bool take_choice(char ***words, const char *choices, const char **choice);
+bool take_count(char ***words, size_t *count);
+bool take_seconds(char ***words, const char *what, uint64_t *ms);
+/* Takes an optional "--". The remaining words are the command. */
+bool take_command(char ***words);
+bool take_end(char ***words);
+
+#endif

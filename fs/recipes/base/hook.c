@@ -1,0 +1,65 @@
+#include "fs/recipes/base/hook.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "fs/job/message.h"
+#include "proto/base/number.h"
+#include "proto/os/clock.h"
+
+enum { OUTDATED_POLL_MS = 50 };
+
+int open_null(void)
+{
+    const int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
+    return fd >= 0 ? fd : memfd_create("null", MFD_CLOEXEC);
+}
+
+_Noreturn static void end_by_signal(const struct hook *hook, struct runner *runner)
+{
+    const int number = runner->signal;
+    if (hook->timeout_ms != 0)
+        runner_stop(runner);
+    if (hook->clean_up != NULL)
+        hook->clean_up(hook->arg);
+    runner->signal = number;
+    _exit(runner_end(runner, EXIT_FAILED));
+}
+
+static bool await_hook(const struct hook *hook, struct runner *runner)
+{
+    const uint64_t until_ms = hook->timeout_ms != 0 ? clock_boot_ms() + hook->timeout_ms : NO_LIMIT_MS;
+    while (runner->child != 0) {
+        if (clock_boot_ms() >= until_ms || (hook->is_outdated != NULL && hook->is_outdated(hook->arg))) {
+            runner_stop(runner);
+            return false;
+        }
+        const uint64_t poll_ms = hook->is_outdated != NULL ? clock_boot_ms() + OUTDATED_POLL_MS : NO_LIMIT_MS;
+        if (runner_wait(runner, number_min(until_ms, poll_ms)) == RUNNER_SIGNAL)
+            end_by_signal(hook, runner);
+    }
+    return runner->status == EXIT_DONE;
+}
+
+bool hook_run(const struct hook *hook)
+{
+    struct runner runner;
+    const int null = open_null();
+    runner_begin(&runner);
+    /* A daemon that a reload starts must not become a descendant that the runner may end. */
+    prctl(PR_SET_CHILD_SUBREAPER, hook->timeout_ms != 0);
+    runner.kill_after_ms = 0;
+    runner.redirections = hook->redirections;
+    if (runner.redirections.input == 0)
+        runner.redirections.input = null;
+    const bool has_succeeded = runner_start(&runner, hook->command) == EXIT_DONE && await_hook(hook, &runner);
+    if (runner.told_to_end)
+        end_by_signal(hook, &runner);
+    close(null);
+    runner_end(&runner, EXIT_DONE);
+    runner_restore_signals(&runner);
+    return has_succeeded;
+}

@@ -1,0 +1,25 @@
+/* hook.h - runs a command that holds no lock, such as a template, a check or a reload. */
+#ifndef PACT_RECIPES_HOOK_H
+#define PACT_RECIPES_HOOK_H
+
+#include "fs/job/runner.h"
+
+struct hook {
+    char *const *command;
+    struct redirections redirections; /* The input is empty by default. */
+    /* Unless it is 0, the command and its descendants are killed after this time, and when the recipe is ended. */
+    uint64_t timeout_ms;
+
+    /* These are optional, and get `arg`. */
+    bool (*is_outdated)(void *arg); /* It is asked now and then. True stops the command. */
+    void (*clean_up)(void *arg);    /* It is called before a signal ends the recipe. */
+    void *arg;
+};
+
+/* Returns whether the command has succeeded. A signal that asks for the end reaches the command, and ends the recipe.
+ */
+bool hook_run(const struct hook *hook);
+/* Returns a new descriptor without content, also in a container without /dev. Returns -1 on failure. */
+int open_null(void);
+
+#endif

@@ -1,0 +1,100 @@
+#include "fs/recipes/base/place.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "fs/job/message.h"
+#include "fs/job/mount_lease.h"
+#include "fs/recipes/base/mounted.h"
+#include "fs/recipes/base/name_set.h"
+#include "proto/base/errors.h"
+#include "proto/os/draft_file.h"
+
+struct pathname unique_name(void)
+{
+    char own[HOST_NAME_MAX + 1] = "";
+    uint16_t id[8];
+    const char *host = getenv("HOSTNAME");
+    gethostname(own, sizeof own - 1);
+    if (getrandom(id, sizeof id, 0) != sizeof id)
+        exit(fail_on("getrandom", errno));
+    return pathname_format("%s-%d-%04x%04x-%04x-4%03x-%04x-%04x%04x%04x", host != NULL ? host : own, getpid(), id[0],
+                           id[1], id[2], id[3] & 0xfff, (id[4] & 0x3fff) | 0x8000, id[5], id[6], id[7]);
+}
+
+struct pathname owned_path(const char *directory, const char *name)
+{
+    return pathname_format("%s/{owner=%d}%s", directory, getpid(), name);
+}
+
+int place_create_numbered(const char *directory, const char *before, const char *after, struct pathname *place)
+{
+    struct name_set names = {0};
+    if (mkdir(owned_path(directory, pathname_format("%s{seq}%s", before, after).text).text, 0777) != 0)
+        return errno;
+    const int error = name_set_list(&names, directory, NULL);
+    size_t at = 0;
+    while (at < names.count && !(strstr(name_set_at(&names, at), before) && strstr(name_set_at(&names, at), after)))
+        at++;
+    const bool is_found = at < names.count;
+    if (is_found)
+        *place = pathname_join(directory, name_set_at(&names, at));
+    name_set_clear(&names);
+    return error != 0 || is_found ? error : ENOENT;
+}
+
+int fail_as_lost(const char *directory)
+{
+    return fail("the place in %s is lost", directory);
+}
+
+static bool is_place_certain(int fd)
+{
+    struct lease lease;
+    return mount_lease_renew(&fd, &lease) == ERR_OK && lease.remaining_ms > 0;
+}
+
+bool job_run(struct job *job, const char *place)
+{
+    struct guard *guard = &job->guard;
+    int fd = mount_lease_open(place);
+    if (fd < 0) {
+        job->status =
+            errno == ENOENT || errno == ESTALE ? fail_as_lost(pathname_parent(place).text) : fail_on(place, errno);
+        return false;
+    }
+    guard->relay = RELAY_TO_CHILD;
+    job->status = guard_begin(guard);
+    if (job->status != EXIT_DONE)
+        return false;
+    if (job->signals == SIGNALS_END_RECIPE)
+        runner_restore_signals(&guard->runner);
+    if (job->token != NULL)
+        guard_export(guard, "TOKEN", job->token);
+    job->status = guard_run(guard, place, mount_lease_renew, &fd);
+    /* After a loss the mount may not answer, so the descriptor is left to the end of the process. */
+    if (!guard_kept_place(guard))
+        return false;
+    /* If the directory was replaced, the path may now name the place of another process. */
+    const bool is_kept =
+        is_place_certain(fd) && (is_open_as(fd, pathname_join(place, ".pact/data").text) || is_open_as(fd, place));
+    if (!is_kept && job->signals == SIGNALS_END_RECIPE)
+        job->status = fail_as_lost(pathname_parent(place).text);
+    close(fd); /* A directory that is open at its removal raises no IN_DELETE_SELF. */
+    return is_kept;
+}
+
+int job_end(struct job *job)
+{
+    return job->guard.pid != 0 ? guard_end(&job->guard, job->status) : job->status;
+}
+
+int job_run_and_leave(struct job *job, const char *place)
+{
+    /* The end of the process would remove the place too, but later. */
+    if (job_run(job, place))
+        rmdir(place);
+    return job_end(job);
+}

@@ -1,0 +1,135 @@
+/* config-render: keeps a local file equal to what a command prints. A result counts only if the tree has not changed
+ * while the command ran, so each result shows one state. */
+#include <errno.h>
+#include <paths.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "fs/recipes/base/hook.h"
+#include "fs/recipes/follow/observer.h"
+#include "fs/recipes/local/generated.h"
+#include "fs/recipes/local/template.h"
+#include "fs/recipes/recipes.h"
+
+enum { DEFAULT_SETTLE_MS = 1000, SETTLE_MAX_FACTOR = 4 };
+
+struct renderer {
+    const char *directory, *reload;
+    uint64_t settle_ms;
+    char **command;
+    struct observer observer;
+    struct generated file;
+    struct template_input input;
+};
+
+static bool has_new_template(void *arg)
+{
+    struct renderer *renderer = arg;
+    return template_update(&renderer->input);
+}
+
+static void discard_result(void *arg)
+{
+    struct renderer *renderer = arg;
+    generated_discard(&renderer->file);
+}
+
+static bool run_template(struct renderer *renderer)
+{
+    const int input = template_open(&renderer->input);
+    if (input < 0) {
+        fail_on("standard input", errno);
+        return false;
+    }
+    const struct hook hook = {.command = renderer->command,
+                              .redirections = {input, renderer->file.draft, renderer->directory},
+                              .is_outdated = renderer->input.state == TEMPLATE_ARRIVING ? has_new_template : NULL,
+                              .clean_up = discard_result,
+                              .arg = renderer};
+    const bool has_succeeded = hook_run(&hook);
+    close(input);
+    return has_succeeded;
+}
+
+/* Returns whether the file shows the observed state. */
+static bool render_file(struct renderer *renderer)
+{
+    bool has_succeeded, is_installed = false;
+    enum template_state state;
+    do {
+        state = renderer->input.state;
+        if (state == TEMPLATE_BROKEN || !generated_begin(&renderer->file))
+            return false;
+        has_succeeded = run_template(renderer);
+    } while (renderer->input.state != state);
+    if (!observer_is_unchanged(&renderer->observer))
+        fail("%s has changed meanwhile; trying again", renderer->directory);
+    else if (!has_succeeded)
+        fail("%s has failed; %s stays", renderer->command[0], renderer->file.path.text);
+    else
+        is_installed = generated_install(&renderer->file);
+    return is_installed;
+}
+
+static int keep_rendering(struct renderer *renderer)
+{
+    struct observer *observer = &renderer->observer;
+    observer_init(observer, renderer->directory, renderer->directory, SCAN_TREE);
+    observer->follow.awaits_return = true;
+    observer->settle_ms = renderer->settle_ms;
+    observer->settle_max_ms = SETTLE_MAX_FACTOR * renderer->settle_ms;
+    observer->has_other_change = has_new_template;
+    observer->arg = renderer;
+    template_init(&renderer->input);
+    while (renderer->input.state != TEMPLATE_BROKEN) {
+        const enum observation seen = observer_wait(observer, renderer->file.reload_ms);
+        if (seen == OBSERVED_LOSS)
+            break;
+        if (seen == OBSERVED_CHANGE && !render_file(renderer))
+            observer_repeat(observer);
+        generated_discard(&renderer->file);
+        generated_reload(&renderer->file);
+    }
+    observer_close(observer);
+    free(renderer->input.text.at);
+    return EXIT_FAILED;
+}
+
+static bool take_render_options(char ***words, struct renderer *renderer)
+{
+    bool is_right = true;
+    for (const char *option; is_right && **words != NULL && ***words == '-';) {
+        if (!take_choice(words, "--check|--reload|--settle", &option))
+            return false;
+        if (word_is(option, "--check"))
+            is_right = take_word(words, "CHECK", &renderer->file.check);
+        else if (word_is(option, "--reload"))
+            is_right = take_word(words, "RELOAD", &renderer->reload);
+        else
+            is_right = take_seconds(words, "the value of --settle", &renderer->settle_ms);
+    }
+    return is_right;
+}
+
+int recipe_config_render(char **words)
+{
+    struct renderer renderer = {.settle_ms = DEFAULT_SETTLE_MS, .file.layout = LAYOUT_RENDER};
+    struct pathname program;
+    const char *file;
+    if (!take_render_options(&words, &renderer) || !take_path(&words, "DIRECTORY", &renderer.directory) ||
+        !take_path(&words, "FILE", &file) || !take_command(&words))
+        return WRONG_ARGUMENTS;
+    /* The command runs in another directory. */
+    if (words[0][0] != '/' && strchr(words[0], '/') != NULL) {
+        if (getcwd(program.text, sizeof program.text) == NULL)
+            return fail_on(words[0], errno);
+        program = pathname_join(program.text, words[0]);
+        words[0] = program.text;
+    }
+    char *const reload[] = {_PATH_BSHELL, "-c", (char *)renderer.reload, NULL};
+    renderer.file.reload = renderer.reload != NULL ? reload : NULL;
+    renderer.command = words;
+    if (require_existing(renderer.directory) != EXIT_DONE || !generated_open(&renderer.file, file))
+        return EXIT_FAILED;
+    return keep_rendering(&renderer);
+}

@@ -1,0 +1,186 @@
+#include "fs/recipes/local/generated.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <paths.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "fs/job/message.h"
+#include "fs/recipes/base/hook.h"
+#include "fs/recipes/base/mounted.h"
+#include "fs/recipes/local/mirror.h"
+#include "proto/base/limits.h"
+#include "proto/os/clock.h"
+#include "proto/os/replace_file.h"
+
+/* A predecessor that was just killed may still have the lock. */
+enum { LOCK_WAIT_MS = 1000, LOCK_RETRY_MS = 50 };
+
+static struct pathname hidden_beside(const char *path, const char *suffix)
+{
+    return pathname_join(pathname_parent(path).text, pathname_format(".%s.%s", pathname_last(path).text, suffix).text);
+}
+
+static int lock_for_life(const char *path)
+{
+    const int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
+    if (fd < 0)
+        return errno;
+    for (unsigned waited_ms = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
+        if (errno != EWOULDBLOCK || waited_ms >= LOCK_WAIT_MS)
+            return errno;
+        pause_ms(LOCK_RETRY_MS);
+    }
+    return 0;
+}
+
+bool generated_open(struct generated *file, const char *path)
+{
+    const bool renders = file->layout == LAYOUT_RENDER;
+    struct stat status;
+    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+        fail("%s is not a regular file", path);
+        return false;
+    }
+    file->path = pathname_resolve(path);
+    file->draft_path = hidden_beside(file->path.text, "new");
+    file->mirror = hidden_beside(file->path.text, "check");
+    file->mark = renders ? hidden_beside(file->path.text, "state") : pathname_format("%s.reload", path);
+    file->draft = -1;
+    const struct pathname lock = renders ? file->mark : hidden_beside(path, "lock");
+    const int error = lock_for_life(lock.text);
+    if (error == EWOULDBLOCK)
+        fail("another %s writes %s", renders ? "config-render" : "service-discovery", path);
+    else
+        fail_on(lock.text, error);
+    const bool is_marked = stat(file->mark.text, &status) == 0 && (!renders || status.st_size > 0);
+    file->reload_ms = is_marked ? 0 : NO_LIMIT_MS;
+    return error == 0;
+}
+
+static bool keep_after_error(const struct generated *file, const char *path, int error)
+{
+    fail("%s: %s; %s stays", path, strerror(error), file->path.text);
+    return false;
+}
+
+static int copy_permissions(const struct generated *file, const struct stat *old)
+{
+    static const char *const attributes[] = {"system.posix_acl_access", "security.selinux"};
+    char value[XATTR_SIZE_MAX];
+    /* Only root can give a file away. Another user may still be able to keep the group. */
+    if (fchown(file->draft, old->st_uid, old->st_gid) != 0) {
+        fail("warning: %s cannot keep its owner: %s", file->path.text, strerror(errno));
+        (void)!fchown(file->draft, (uid_t)-1, old->st_gid);
+    }
+    for (size_t i = 0; i < sizeof attributes / sizeof *attributes; i++) {
+        const ssize_t len = getxattr(file->path.text, attributes[i], value, sizeof value);
+        if (len >= 0)
+            fsetxattr(file->draft, attributes[i], value, (size_t)len, 0);
+        else
+            fremovexattr(file->draft, attributes[i]);
+    }
+    return fchmod(file->draft, old->st_mode & ALLPERMS) == 0 ? 0 : errno;
+}
+
+bool generated_begin(struct generated *file)
+{
+    struct stat old;
+    generated_discard(file); /* A killed recipe may have left a draft. */
+    const bool exists = stat(file->path.text, &old) == 0;
+    file->draft = open(file->draft_path.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0600 : 0666);
+    const int error = file->draft < 0 ? errno : exists ? copy_permissions(file, &old) : 0;
+    if (error == 0)
+        return true;
+    generated_discard(file);
+    return keep_after_error(file, file->draft_path.text, error);
+}
+
+void generated_discard(struct generated *file)
+{
+    if (file->draft >= 0)
+        close(file->draft);
+    file->draft = -1;
+    unlink(file->draft_path.text);
+    mirror_remove(file->mirror.text);
+}
+
+static void discard_at_signal(void *file)
+{
+    generated_discard(file);
+}
+
+static bool is_installed_already(const struct generated *file)
+{
+    struct file_data old = {0}, new = {0};
+    const bool is_equal = file_data_load(&old, file->path.text, SIZE_MAX) == 0 &&
+                          file_data_load(&new, file->draft_path.text, old.len) == 0 &&
+                          bytes_equal(file_data_bytes(&old), file_data_bytes(&new));
+    free(old.at);
+    free(new.at);
+    return is_equal;
+}
+
+static bool check_draft(struct generated *file)
+{
+    struct pathname shown = pathname_format("%s%s", file->mirror.text, file->path.text);
+    char *const command[] = {_PATH_BSHELL, "-c", (char *)file->check, "check", shown.text, NULL};
+    const int error = mirror_create(file->mirror.text, file->path.text);
+    if (error != 0 || rename(file->draft_path.text, shown.text) != 0)
+        return keep_after_error(file, file->mirror.text, error != 0 ? error : errno);
+    if (!hook_run(&(struct hook){.command = command, .clean_up = discard_at_signal, .arg = file})) {
+        fail("the check has failed; %s stays", file->path.text);
+        return false;
+    }
+    return rename(shown.text, file->draft_path.text) == 0 || keep_after_error(file, shown.text, errno);
+}
+
+static void clear_reload_mark(const struct generated *file)
+{
+    if (file->layout == LAYOUT_RENDER)
+        store_file(file->mark.text, O_TRUNC | O_NOFOLLOW, bytes_of_text(""));
+    else
+        unlink(file->mark.text);
+}
+
+bool generated_install(struct generated *file)
+{
+    /* The draft is closed first, because a check cannot execute a file that is open for writing. */
+    const bool is_equal = is_installed_already(file);
+    int error = is_equal || fsync(file->draft) == 0 ? 0 : errno;
+    close(file->draft);
+    file->draft = -1;
+    if (is_equal || error != 0)
+        return is_equal || keep_after_error(file, file->draft_path.text, error);
+    if (file->check != NULL && !check_draft(file))
+        return false;
+    error = store_file(file->mark.text, O_NOFOLLOW, bytes_of_text(file->layout == LAYOUT_RENDER ? "reload\n" : ""));
+    if (error != 0)
+        return keep_after_error(file, file->mark.text, error);
+    if (rename(file->draft_path.text, file->path.text) != 0) {
+        error = errno;
+        if (file->reload_ms == NO_LIMIT_MS)
+            clear_reload_mark(file);
+        return keep_after_error(file, file->draft_path.text, error);
+    }
+    fail_on(file->path.text, sync_name(AT_FDCWD, file->path.text));
+    file->reload_ms = 0;
+    return true;
+}
+
+void generated_reload(struct generated *file)
+{
+    if (clock_boot_ms() < file->reload_ms)
+        return;
+    if (file->reload == NULL || hook_run(&(struct hook){.command = file->reload})) {
+        clear_reload_mark(file);
+        file->reload_ms = NO_LIMIT_MS;
+        return;
+    }
+    fail("%s has failed; trying again", file->layout == LAYOUT_RENDER ? "the reload" : file->reload[0]);
+    file->reload_ms = clock_boot_ms() + RECIPE_RETRY_MS;
+}

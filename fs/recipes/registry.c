@@ -1,0 +1,58 @@
+#include "fs/recipes/registry.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "fs/recipes/base/arguments.h"
+#include "fs/recipes/base/quote.h"
+#include "proto/base/memory.h"
+#include "proto/os/draft_file.h"
+
+int registry_create_entry(const char *path, const char *entry, const char *address)
+{
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd < 0)
+        return errno;
+    const int error = dprintf(fd, "%s\n", address) >= 0 && fsync(fd) == 0 ? 0 : errno;
+    if (error != 0 && is_open_as(fd, entry))
+        unlink(entry);
+    close(fd);
+    return error;
+}
+
+static char *address_in(const struct file_data *content)
+{
+    char *address = mem_new(content->len + 1);
+    size_t len = 0;
+    for (size_t i = 0; i < content->len; i++)
+        if (content->at[i] != '\0')
+            address[len++] = content->at[i];
+    while (len > 0 && address[len - 1] == '\n')
+        address[--len] = '\0';
+    return address;
+}
+
+char *registry_format(const struct scan *scan, void (*print)(FILE *to, const char *name, const char *address))
+{
+    char *text = NULL;
+    size_t len;
+    FILE *to = mem_check(open_memstream(&text, &len));
+    for (const struct scan_entry *entry = scan->entries; entry != NULL; entry = entry->hh.next) {
+        if (entry->state.content.at == NULL)
+            continue;
+        char *name = quote_unprintable(basename(entry->path)), *address = address_in(&entry->state.content);
+        print(to, name, address);
+        free(name);
+        free(address);
+    }
+    return mem_check(fclose(to) == 0 ? text : NULL);
+}
+
+bool take_address(char ***words, const char **address)
+{
+    if (!word_is(**words, ""))
+        return take_word(words, "ADDRESS", address);
+    *address = *(*words)++;
+    return true;
+}

@@ -1,0 +1,207 @@
+/* service-registry run: the process becomes the service, and two helpers keep the service's entry.
+ *
+ * The owner creates the entry, and exits when the entry is lost or the check fails. A lost session fences the owner,
+ * and not the service. The supervisor starts the next owner, and exits when the service has ended. The supervisor
+ * watches a pidfd, because a service that has changed its user may not send the signal of PR_SET_PDEATHSIG. */
+#include <errno.h>
+#include <fcntl.h>
+#include <paths.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "fs/recipes/base/hook.h"
+#include "fs/recipes/base/place.h"
+#include "fs/recipes/recipes.h"
+#include "fs/recipes/registry.h"
+#include "proto/os/clock.h"
+
+enum { DEFAULT_INTERVAL_MS = 5000, SUPERVISOR_PAUSE_MS = 1000 };
+
+enum entry_state { ENTRY_UNHEALTHY, ENTRY_WANTED, ENTRY_LISTED, ENTRY_ENDED };
+
+struct registration {
+    const char *name, *address, *check;
+    uint64_t interval_ms;
+    struct follow follow;
+    struct pathname entry;
+    enum entry_state state;
+    ino_t inode; /* The own entry, while it is listed. */
+    int refusal; /* The errno of the last attempt to create the entry. */
+};
+
+/* --- in the owner --- */
+
+static struct registration *signalled_registration;
+
+/* The end of the owner would remove the entry too, but not if the mount runs in another pid namespace. */
+static void withdraw_entry(void *arg)
+{
+    const struct registration *own = arg;
+    struct stat status;
+    if (stat(own->entry.text, &status) == 0 && status.st_ino == own->inode)
+        unlink(own->entry.text);
+}
+
+static void withdraw_and_exit(int number)
+{
+    withdraw_entry(signalled_registration);
+    _exit(EXIT_SIGNAL + number);
+}
+
+static void try_to_register(struct registration *own)
+{
+    const char *entry = own->entry.text;
+    struct stat status;
+    const int error =
+        lookup_error(entry) == 0
+            ? EEXIST
+            : registry_create_entry(owned_path(own->follow.directory, own->name).text, entry, own->address);
+    if (error != 0 && error != own->refusal)
+        fail("%s: %s; trying again", entry, strerror(error));
+    own->refusal = error;
+    if (error == EEXIST || error == EACCES || error == EROFS)
+        return;
+    /* After any other error, this process may be fenced, or own an entry without content. */
+    own->state = error == 0 && stat(entry, &status) == 0 ? ENTRY_LISTED : ENTRY_ENDED;
+    if (own->state == ENTRY_LISTED)
+        own->inode = status.st_ino;
+}
+
+static int look_at_own_entry(void *arg)
+{
+    struct registration *own = arg;
+    struct stat status = {0};
+    watcher_add(&own->follow.watcher, own->follow.directory, own->name);
+    if (own->state == ENTRY_WANTED)
+        try_to_register(own);
+    if (own->state != ENTRY_LISTED)
+        return 0;
+    if (stat(own->entry.text, &status) != 0 && errno != ENOENT)
+        return errno;
+    if (status.st_ino != own->inode)
+        own->state = ENTRY_ENDED;
+    return 0;
+}
+
+static void check_service(struct registration *own)
+{
+    char *const command[] = {_PATH_BSHELL, "-c", (char *)own->check, NULL};
+    const bool is_healthy = hook_run(
+        &(struct hook){.command = command, .timeout_ms = own->interval_ms, .clean_up = withdraw_entry, .arg = own});
+    if (own->state == ENTRY_LISTED)
+        own->state = is_healthy ? ENTRY_LISTED : ENTRY_ENDED;
+    else
+        own->state = is_healthy ? ENTRY_WANTED : ENTRY_UNHEALTHY;
+}
+
+static void own_entry(struct registration *own)
+{
+    uint64_t check_ms = own->check != NULL ? 0 : NO_LIMIT_MS;
+    working_directory_renew();
+    for (own->state = ENTRY_WANTED;; watcher_wait(&own->follow.watcher, check_ms)) {
+        if (clock_boot_ms() >= check_ms) {
+            check_service(own);
+            check_ms = clock_boot_ms() + own->interval_ms;
+        }
+        if (own->state == ENTRY_ENDED || follow_look(&own->follow, look_at_own_entry, own) == SIGHT_LOST ||
+            own->state == ENTRY_ENDED)
+            return;
+        /* A short absence may be a replacement of the registry, which a new directory would disturb. */
+        if (own->follow.error == ENOENT && clock_boot_ms() >= own->follow.failing_ms + RECIPE_RETRY_MS)
+            mounted_make_directories(own->follow.directory);
+    }
+}
+
+/* --- in the supervisor --- */
+
+static void start_owner(struct registration *own)
+{
+    const pid_t supervisor = getpid(), owner = fork();
+    if (owner < 0)
+        fail_on(own->entry.text, errno);
+    if (owner != 0)
+        return;
+    setsid();
+    signalled_registration = own;
+    sigaction(SIGTERM, &(struct sigaction){.sa_handler = withdraw_and_exit}, NULL);
+    prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (getppid() == supervisor)
+        own_entry(own);
+    withdraw_entry(own);
+    _exit(EXIT_DONE);
+}
+
+/* The helpers must not keep the service's pipes, sockets or locks open, nor get the signals of its terminal. */
+static void detach_from_service(void)
+{
+    sigset_t none;
+    const int null = open_null();
+    dup2(null, STDIN_FILENO);
+    dup2(null, STDOUT_FILENO);
+    closefrom(STDERR_FILENO + 1);
+    setsid();
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+_Noreturn static void supervise_owners(struct registration *own, pid_t service)
+{
+    detach_from_service();
+    /* If a filter refuses the pidfd, the end of the service is noticed after the pause. */
+    struct pollfd end = {.fd = (int)syscall(SYS_pidfd_open, service, 0), .events = POLLIN};
+    while (getppid() == service && end.revents == 0) {
+        if (waitpid(-1, NULL, WNOHANG) != 0)
+            start_owner(own);
+        poll(&end, 1, SUPERVISOR_PAUSE_MS);
+    }
+    _exit(EXIT_DONE);
+}
+
+/* --- in the service --- */
+
+static int become_service(struct registration *own, char **command)
+{
+    const pid_t service = getpid();
+    int started[2];
+    const pid_t supervisor = pipe2(started, O_CLOEXEC) == 0 ? fork() : -1;
+    if (supervisor < 0)
+        return fail_on(command[0], errno);
+    if (supervisor == 0) {
+        close(started[1]);
+        (void)!read(started[0], &(char){0}, 1); /* A command that cannot be executed is never listed. */
+        supervise_owners(own, service);
+    }
+    execvp(command[0], command);
+    const int error = errno;
+    kill(supervisor, SIGKILL);
+    fail_on(command[0], error);
+    return error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUNNABLE;
+}
+
+static bool take_run_options(char ***words, struct registration *own)
+{
+    for (const char *option; **words != NULL && bytes_begin_with(bytes_of_text(**words), "--");) {
+        if (!take_choice(words, "--check|--interval", &option))
+            return false;
+        if (word_is(option, "--check") ? !take_word(words, "CHECK", &own->check)
+                                       : !take_seconds(words, "the value of --interval", &own->interval_ms))
+            return false;
+    }
+    if (own->interval_ms == 0)
+        usage("the value of --interval must be above 0");
+    return own->interval_ms > 0;
+}
+
+int registry_run(const char *registry, char **words)
+{
+    struct registration own = {.interval_ms = DEFAULT_INTERVAL_MS,
+                               .follow = {.directory = registry, .awaits_return = true}};
+    if (!take_run_options(&words, &own) || !take_entry_name(&words, &own.name) || !take_address(&words, &own.address) ||
+        !take_command(&words))
+        return WRONG_ARGUMENTS;
+    own.entry = pathname_join(registry, own.name);
+    return require_directory(registry) == EXIT_DONE ? become_service(&own, words) : EXIT_FAILED;
+}

@@ -1,0 +1,134 @@
+/* The recipes and their help. install.cmake makes a link for each name in this table. */
+#include "fs/recipes/recipes.h"
+
+const struct recipe recipes[] = {
+    {
+        .name = "barrier",
+        .run = recipe_barrier,
+        .arguments = "NODE raise | wait | lift",
+        .description = "`wait` blocks on every host from `raise` until `lift`.",
+        .example = "/mnt/pact/maintenance wait && serve.sh",
+    },
+    {
+        .name = "config-reload",
+        .run = recipe_config_reload,
+        .arguments = "FILE COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND now, and again after each finished change of FILE on any host.\n"
+                       "A failed COMMAND is repeated after 5 seconds.",
+        .example = "/mnt/pact/web/nginx.conf systemctl reload nginx",
+    },
+    {
+        .name = "config-render",
+        .run = recipe_config_render,
+        .arguments = "[--check CHECK] [--reload RELOAD] [--settle SECONDS] DIRECTORY FILE COMMAND [ARGUMENT...]",
+        .description = "Keeps the local FILE equal to what COMMAND prints. COMMAND runs in DIRECTORY,\n"
+                       "now and after each change below DIRECTORY. Each run gets the standard input.\n"
+                       "  --check CHECK     a shell command that must accept the new file, which is $1\n"
+                       "  --reload RELOAD   a shell command that runs after FILE has changed\n"
+                       "  --settle SECONDS  how long DIRECTORY must be quiet after a change (default 1)",
+        .example = "--reload 'systemctl reload nginx' /mnt/pact/web site.conf cat nginx.conf",
+    },
+    {
+        .name = "cron-once",
+        .run = recipe_cron_once,
+        .arguments = "DIRECTORY COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND on one of the hosts that call this recipe in the same minute.\n"
+                       "Two runs never overlap.",
+        .example = "/mnt/pact/cron/backup backup.sh",
+    },
+    {
+        .name = "double-barrier",
+        .run = recipe_double_barrier,
+        .arguments = "DIRECTORY COUNT COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND when COUNT participants have arrived, and returns when all have ended.",
+        .example = "/mnt/pact/step7 2 compute.sh",
+    },
+    {
+        .name = "group-membership",
+        .run = recipe_group_membership,
+        .arguments = "DIRECTORY join NAME COMMAND [ARGUMENT...] | list | watch",
+        .description = "  join   lists NAME as a member while COMMAND runs\n"
+                       "  list   prints the members\n"
+                       "  watch  prints each member that joins (+) or leaves (-)",
+        .example = "/mnt/pact/workers join web1 worker.sh",
+    },
+    {
+        .name = "leader-election",
+        .run = recipe_leader_election,
+        .arguments = "DIRECTORY [COMMAND [ARGUMENT...]]",
+        .description = "Runs COMMAND when this candidate leads. The variable TOKEN has a fencing token.\n"
+                       "Without COMMAND, prints the leader.",
+        .example = "/mnt/pact/leader scheduler.sh",
+    },
+    {
+        .name = "priority-queue",
+        .run = recipe_priority_queue,
+        .arguments = "DIRECTORY put 0…9 | work COMMAND [ARGUMENT...]",
+        .description = "  put   adds the standard input as an item; priority 0 goes first, and 9 goes last\n"
+                       "  work  runs COMMAND for each item, with the item on standard input",
+        .example = "/mnt/pact/encode work encode.sh",
+    },
+    {
+        .name = "queue-lock",
+        .run = recipe_queue_lock,
+        .arguments = "DIRECTORY COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND under a lock. The contenders of all hosts get the lock in the order\n"
+                       "of arrival. COMMAND is ended if the lock is lost.",
+        .example = "/mnt/pact/locks/backup backup.sh",
+    },
+    {
+        .name = "semaphore",
+        .run = recipe_semaphore,
+        .arguments = "DIRECTORY COUNT COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND when fewer than COUNT other commands run, in the order of arrival.",
+        .example = "/mnt/pact/locks/downloads 3 fetch.sh",
+    },
+    {
+        .name = "service-discovery",
+        .run = recipe_service_discovery,
+        .arguments = "REGISTRY FILE [COMMAND [ARGUMENT...]]",
+        .description = "Keeps a line \"server ADDRESS; # NAME\" for each entry of REGISTRY in the local FILE.\n"
+                       "Runs COMMAND after each change of FILE.",
+        .example = "/mnt/pact/services/web upstream.conf systemctl reload nginx",
+    },
+    {
+        .name = "service-registry",
+        .run = recipe_service_registry,
+        .arguments = "DIRECTORY register NAME ADDRESS | run [--check CHECK [--interval SECONDS]] NAME ADDRESS "
+                     "COMMAND... | remove NAME | list | watch",
+        .description = "  register  lists a service until this mount's session ends\n"
+                       "  run       lists a service while COMMAND runs\n"
+                       "    --check CHECK       and only while this shell command succeeds\n"
+                       "    --interval SECONDS  the pause between checks, and their time limit (default 5)\n"
+                       "  remove    removes an entry\n"
+                       "  list      prints the name and the address of each service\n"
+                       "  watch     prints the list now, and after each change",
+        .example = "/mnt/pact/services/web run web1 10.0.0.7:8080 serve.sh",
+    },
+    {
+        .name = "shared-lock",
+        .run = recipe_shared_lock,
+        .arguments = "DIRECTORY read|write COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND among other readers, or alone as a writer, in the order of arrival.",
+        .example = "/mnt/pact/locks/catalogue read report.sh",
+    },
+    {
+        .name = "two-phase-commit",
+        .run = recipe_two_phase_commit,
+        .arguments = "DIRECTORY coordinate COUNT | vote NAME yes|no",
+        .description = "  coordinate  waits for the votes of COUNT participants, and decides\n"
+                       "  vote        votes, and waits for the decision\n"
+                       "Both print `commit` and succeed, or print `abort` and fail.",
+        .example = "/mnt/pact/tx42 vote web1 yes && apply.sh",
+    },
+    {
+        .name = "work-queue",
+        .run = recipe_work_queue,
+        .arguments = "DIRECTORY put [NAME] | work COMMAND [ARGUMENT...]",
+        .description = "  put   adds the standard input as an item, whose name begins with NAME\n"
+                       "  work  runs COMMAND for each item, with the item on standard input\n"
+                       "An item is removed when COMMAND has succeeded.",
+        .example = "/mnt/pact/encode work encode.sh",
+    },
+    {0},
+};
