@@ -1,5 +1,5 @@
 # Prints the Markdown of one manual page, for lowdown. Run it in docs/:
-#   awk -v manual=pactd.8 -v release=1.3.0 -f man/join.awk man/contents
+#   awk -v manual=pactd.8 -v release=1.4.0 -f man/join.awk man/contents
 #
 # Headings of the first two levels become sections. A link becomes its text, and names its target if that is in another
 # manual page. A table becomes a list, because most tables are too wide for a terminal. Pictures are left out.
