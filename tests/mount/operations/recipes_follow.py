@@ -170,8 +170,9 @@ def kill_mount(scene):
     scene.mount('a')
 
 
-def restart_replica(scene):
+def restart_replica(scene, outage_seconds=0):
     scene.stop('replica')
+    time.sleep(outage_seconds)
     scene.start_replica()
     scene.sync('a')
     scene.sync('b')
@@ -213,6 +214,10 @@ class Column(NamedTuple):
 
 
 COLUMNS = [
+    # The outage outlasts the session by more than the time for which a path may lead nowhere.
+    Column('a long outage', lambda scene: restart_replica(scene, 21), 'place', options='session_timeout=8s'),
+    Column('a long outage without cached reads', lambda scene: restart_replica(scene, 21), 'place',
+           options='session_timeout=8s,consistency=linearizable,op_timeout=4s'),
     Column('a lost session', lose_session, 'place', options='session_timeout=8s'),
     Column('a switched link', switch_link, 'place vote'),
     Column('a replaced directory', replace_directory, 'place vote'),
