@@ -266,56 +266,57 @@
 #define LIMIT_UNNAMED_SHARED_BYTES (128u * MIB)
 
 /* The mount. */
-#define LIMIT_HANDLES         65536u       /* open files and directories of one mount */
-#define LIMIT_STAGED_BYTES    (256u * MIB) /* staged or in flight, all handles together */
-#define LIMIT_REMOVED_BYTES   (32u * MIB)  /* content of removed files that the kernel knows and nobody has open */
-#define LIMIT_VERSIONS        262144u      /* file versions and directory names that the kernel has with -o versions */
-#define LIMIT_GHOSTS          65536u       /* pending changes to announce */
-#define LIMIT_EVENTS_BEHIND   32u    /* with this many events waiting in a directory, its local writers wait too */
-#define LIMIT_TXN_BEHIND      256u   /* the same for transactions, which hold no lock that an event needs */
-#define LIMIT_TURN_WAIT_MS    500u   /* the longest such wait of one call */
-#define LIMIT_CROWDED         64u    /* directories whose writers wait so */
-#define LIMIT_CROWDED_WRITERS 256u   /* writers that are known to have waited already */
-#define LIMIT_HOLDERS         16384u /* processes that hold a lock, or own or made an ephemeral, of one mount */
-#define LIMIT_CLAIMS          64u    /* locks and nodes of one process by which its successor can lift a fence */
-#define LIMIT_THREAD_DISTANCE 4096   /* ids that are tried to find the process of a thread that /proc hides */
-#define OVERDUE_WAIT_MS       20  /* a call that may hold a directory's lock waits this long for its names to expire */
-#define LIMIT_PAGE_THREADS    16u /* threads that drop cached pages, each of which a truncation can hold up */
-#define LIMIT_INHERITED_S     2u  /* the time to find the processes that inherited a lost lock */
-#define LIMIT_KEPT_TABLES     16u /* processes of which /proc is kept open */
-#define LIMIT_KEPT_INFOS      16u /* descriptors of each */
-#define LIMIT_LOOKED_FILES    32u /* descriptors in a row that an ordinary close looks at (inquire_holds) */
-#define LIMIT_LOOKED_HEIRS    64u /* descendants that a close looks at; with more, the RELEASE commits an empty file */
-#define LIMIT_LOCKERS         4096u /* processes of which the mount remembers when they last took a lock */
-#define LIMIT_FAMILY          128u  /* a process and the ancestors that the mount knows of it */
-#define LIMIT_AUTHORS         16u   /* processes that have written one buffer; with more, no kill drops the buffer */
-#define LIMIT_OLD_BYTES       (256u * MIB) /* old versions that readers keep, each with its full size */
-#define LIMIT_CUT_ATTEMPTS    8u  /* commits of a bare truncation that yield to other hosts before state version 15 */
-#define LIMIT_PASTS           64u /* past directories that .pact/at shows at once */
-#define LIMIT_PAST_BYTES      (64u * MIB) /* their content; a larger directory is refused */
-#define LIMIT_PAST_USERS      16u         /* processes for which a relative time such as -10m is kept fixed */
-#define PAST_KEPT_MS          60000u      /* an earlier state that is unused for this long is dropped */
-#define PAST_SHARED_MS        5000u       /* processes that ask for the same age within this time share a moment */
+#define LIMIT_HANDLES          65536u        /* open files and directories of one mount */
+#define LIMIT_STAGED_BYTES     (256u * MIB)  /* staged or in flight, all handles together */
+#define LIMIT_CHECKPOINT_BYTES (1024u * MIB) /* what a reload passes on, mainly the content of open files */
+#define LIMIT_REMOVED_BYTES    (32u * MIB)   /* content of removed files that the kernel knows and nobody has open */
+#define LIMIT_VERSIONS         262144u /* file versions and directory names that the kernel has with -o versions */
+#define LIMIT_GHOSTS           65536u  /* pending changes to announce */
+#define LIMIT_EVENTS_BEHIND    32u     /* with this many events waiting in a directory, its local writers wait too */
+#define LIMIT_TXN_BEHIND       256u    /* the same for transactions, which hold no lock that an event needs */
+#define LIMIT_TURN_WAIT_MS     500u    /* the longest such wait of one call */
+#define LIMIT_CROWDED          64u     /* directories whose writers wait so */
+#define LIMIT_CROWDED_WRITERS  256u    /* writers that are known to have waited already */
+#define LIMIT_HOLDERS          16384u  /* processes that hold a lock, or own or made an ephemeral, of one mount */
+#define LIMIT_CLAIMS           64u     /* locks and nodes of one process by which its successor can lift a fence */
+#define LIMIT_THREAD_DISTANCE  4096    /* ids that are tried to find the process of a thread that /proc hides */
+#define OVERDUE_WAIT_MS        20  /* a call that may hold a directory's lock waits this long for its names to expire */
+#define LIMIT_PAGE_THREADS     16u /* threads that drop cached pages, each of which a truncation can hold up */
+#define LIMIT_INHERITED_S      2u  /* the time to find the processes that inherited a lost lock */
+#define LIMIT_KEPT_TABLES      16u /* processes of which /proc is kept open */
+#define LIMIT_KEPT_INFOS       16u /* descriptors of each */
+#define LIMIT_LOOKED_FILES     32u /* descriptors in a row that an ordinary close looks at (inquire_holds) */
+#define LIMIT_LOOKED_HEIRS     64u /* descendants that a close looks at; with more, the RELEASE commits an empty file */
+#define LIMIT_LOCKERS          4096u /* processes of which the mount remembers when they last took a lock */
+#define LIMIT_FAMILY           128u  /* a process and the ancestors that the mount knows of it */
+#define LIMIT_AUTHORS          16u   /* processes that have written one buffer; with more, no kill drops the buffer */
+#define LIMIT_OLD_BYTES        (256u * MIB) /* old versions that readers keep, each with its full size */
+#define LIMIT_CUT_ATTEMPTS     8u  /* commits of a bare truncation that yield to other hosts before state version 15 */
+#define LIMIT_PASTS            64u /* past directories that .pact/at shows at once */
+#define LIMIT_PAST_BYTES       (64u * MIB) /* their content; a larger directory is refused */
+#define LIMIT_PAST_USERS       16u         /* processes for which a relative time such as -10m is kept fixed */
+#define PAST_KEPT_MS           60000u      /* an earlier state that is unused for this long is dropped */
+#define PAST_SHARED_MS         5000u       /* processes that ask for the same age within this time share a moment */
 /* What is staged in a file that stays open is committed after this. */
-#define DEFAULT_COMMIT_MS     1000u
-#define LIMIT_COMMIT_MIN_MS   100u
-#define LIMIT_COMMIT_MAX_MS   3600000u
-#define REWRITE_WAIT_MS       1000u /* other processes wait this long for a rewrite, from its truncation or first write */
-#define QUEUE_WAIT_MS         3000u  /* and this long for all rewrites and commits together */
-#define REWRITE_GRACE_MS      100u   /* an announcement waits this long for a rewrite, and O_TRUNC for a silent log */
-#define REWRITE_PAUSE_MS      20u    /* a descriptor that stays open has finished its rewrite after this pause */
-#define END_OF_FILE_MS        1000u  /* a reader that has been at the end of an old version for this long moves on */
-#define CLOSE_HELD_MS         250u   /* a close that follows another of its file waits this long for the next write */
-#define UNBORN_WAIT_MS        100u   /* calls that depend on a closed file wait this long for its RELEASE */
-#define SWEEP_PAUSE_MS        500u   /* between two searches of a view that exceeds memory= */
-#define SWEEP_NAMES_PER_MS    20u    /* that pause is a millisecond longer for so many names */
-#define SIGNAL_POLL_MS        50u    /* a waiting caller that has survived a signal is looked at again this often */
-#define LIMIT_LOSSES          65536u /* closed files whose next fsync has to report a lost write */
-#define LIMIT_LOSS_LINES      32u    /* lost writes that the log names within LOSS_LINES_MS */
-#define LOSS_LINES_MS         10000u
+#define DEFAULT_COMMIT_MS      1000u
+#define LIMIT_COMMIT_MIN_MS    100u
+#define LIMIT_COMMIT_MAX_MS    3600000u
+#define REWRITE_WAIT_MS        1000u /* other processes wait this long for a rewrite, from its truncation or first write */
+#define QUEUE_WAIT_MS          3000u  /* and this long for all rewrites and commits together */
+#define REWRITE_GRACE_MS       100u   /* an announcement waits this long for a rewrite, and O_TRUNC for a silent log */
+#define REWRITE_PAUSE_MS       20u    /* a descriptor that stays open has finished its rewrite after this pause */
+#define END_OF_FILE_MS         1000u  /* a reader that has been at the end of an old version for this long moves on */
+#define CLOSE_HELD_MS          250u   /* a close that follows another of its file waits this long for the next write */
+#define UNBORN_WAIT_MS         100u   /* calls that depend on a closed file wait this long for its RELEASE */
+#define SWEEP_PAUSE_MS         500u   /* between two searches of a view that exceeds memory= */
+#define SWEEP_NAMES_PER_MS     20u    /* that pause is a millisecond longer for so many names */
+#define SIGNAL_POLL_MS         50u    /* a waiting caller that has survived a signal is looked at again this often */
+#define LIMIT_LOSSES           65536u /* closed files whose next fsync has to report a lost write */
+#define LIMIT_LOSS_LINES       32u    /* lost writes that the log names within LOSS_LINES_MS */
+#define LOSS_LINES_MS          10000u
 /* One thread serves a program that keeps the mount busy (fs/mount/worker/readers.h). */
-#define BUSY_POLL_POLL_US     50u /* how long that thread polls after each reply */
-#define BUSY_POLL_WATCH_MS    4u  /* the other threads look this often whether it makes progress */
-#define BUSY_POLL_REST_MS     20u /* the pause after busy polling has ended */
+#define BUSY_POLL_POLL_US      50u /* how long that thread polls after each reply */
+#define BUSY_POLL_WATCH_MS     4u  /* the other threads look this often whether it makes progress */
+#define BUSY_POLL_REST_MS      20u /* the pause after busy polling has ended */
 
 #endif
