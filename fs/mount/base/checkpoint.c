@@ -1,0 +1,195 @@
+#include "fs/mount/base/checkpoint.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+#include <uthash.h>
+
+#include "proto/base/memory.h"
+
+/* The bytes follow in the next record if the content is new and not absent. */
+struct carried_data {
+    uint64_t number; /* Contents count from 1 in the order of their first puts. 0 stands for NULL. */
+    uint64_t size, hash;
+    bool is_absent;
+};
+
+struct stored_content {
+    struct data *data; /* The reference is owned. */
+    uint64_t number;
+    UT_hash_handle hh; /* A writer's key is `data`, and a reader's is `number`. */
+};
+
+struct checkpoint {
+    FILE *file;
+    uint64_t bytes;
+    int error;
+    struct stored_content *contents;
+};
+
+static struct checkpoint *begin_stream(int fd, const char *mode)
+{
+    const int copy = lseek(fd, 0, SEEK_SET) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0)
+        return NULL;
+    struct checkpoint *checkpoint = mem_new(sizeof *checkpoint);
+    checkpoint->file = mem_check(fdopen(copy, mode));
+    return checkpoint;
+}
+
+struct checkpoint *checkpoint_create(int fd)
+{
+    return ftruncate(fd, 0) ? NULL : begin_stream(fd, "w");
+}
+
+struct checkpoint *checkpoint_open(int fd)
+{
+    return begin_stream(fd, "r");
+}
+
+int checkpoint_close(struct checkpoint *checkpoint)
+{
+    const int error = fclose(checkpoint->file) ? errno : checkpoint->error;
+    struct stored_content *content = checkpoint->contents;
+    HASH_CLEAR(hh, checkpoint->contents);
+    for (struct stored_content *next; content; content = next) {
+        next = content->hh.next;
+        data_unref(content->data);
+        free(content);
+    }
+    free(checkpoint);
+    return error;
+}
+
+void checkpoint_discard(int fd)
+{
+    const int failed = ftruncate(fd, 0);
+    (void)failed; /* The next checkpoint_create would report that. */
+}
+
+/* --- records: a length, and so many bytes --- */
+
+void checkpoint_put(struct checkpoint *checkpoint, const void *at, size_t len)
+{
+    const uint64_t head = len;
+    checkpoint->bytes += sizeof head + len;
+    if (checkpoint->error)
+        return;
+    if (checkpoint->bytes > LIMIT_CHECKPOINT_BYTES)
+        checkpoint->error = EFBIG;
+    else if (!fwrite(&head, sizeof head, 1, checkpoint->file) || (len && !fwrite(at, len, 1, checkpoint->file)))
+        checkpoint->error = errno;
+}
+
+static void read_exactly(struct checkpoint *checkpoint, void *to, size_t len)
+{
+    const size_t got = fread(to, 1, len, checkpoint->file);
+    assert(got == len);
+}
+
+static size_t read_length(struct checkpoint *checkpoint)
+{
+    uint64_t len;
+    read_exactly(checkpoint, &len, sizeof len);
+    assert(len <= LIMIT_CHECKPOINT_BYTES);
+    return (size_t)len;
+}
+
+void checkpoint_end_list(struct checkpoint *checkpoint)
+{
+    checkpoint_put(checkpoint, NULL, 0);
+}
+
+bool checkpoint_next(struct checkpoint *checkpoint, void *to, size_t len)
+{
+    const size_t found = read_length(checkpoint);
+    assert(found == len || !found);
+    read_exactly(checkpoint, to, found);
+    return found == len;
+}
+
+void checkpoint_get(struct checkpoint *checkpoint, void *to, size_t len)
+{
+    const bool is_there = checkpoint_next(checkpoint, to, len);
+    assert(is_there);
+}
+
+void *checkpoint_get_copy(struct checkpoint *checkpoint, size_t *len)
+{
+    const size_t found = read_length(checkpoint);
+    char *copy = mem_alloc(found + 1);
+    read_exactly(checkpoint, copy, found);
+    copy[found] = '\0';
+    if (len)
+        *len = found;
+    return copy;
+}
+
+/* --- contents and attributes --- */
+
+void checkpoint_put_data(struct checkpoint *checkpoint, struct data *data)
+{
+    struct stored_content *content;
+    HASH_FIND_PTR(checkpoint->contents, &data, content);
+    const bool is_new = data && !content;
+    if (is_new) {
+        content = mem_new(sizeof *content);
+        content->data = data_ref(data);
+        content->number = HASH_COUNT(checkpoint->contents) + 1;
+        HASH_ADD_PTR(checkpoint->contents, data, content);
+    }
+    const struct carried_data record = {content ? content->number : 0, data_size(data), data_hash(data),
+                                        data_is_absent(data)};
+    checkpoint_put(checkpoint, &record, sizeof record);
+    if (!is_new || record.is_absent || checkpoint->error)
+        return;
+    void *bytes = mem_alloc(data_size(data) + 1);
+    checkpoint_put(checkpoint, bytes, data_read(data, 0, bytes, data_size(data)));
+    free(bytes);
+}
+
+static struct data *read_content(struct checkpoint *checkpoint, const struct carried_data *record)
+{
+    size_t len;
+    if (record->is_absent)
+        return data_absent((size_t)record->size, record->hash);
+    void *bytes = checkpoint_get_copy(checkpoint, &len);
+    struct data *data = data_new(bytes, len);
+    free(bytes);
+    return data;
+}
+
+struct data *checkpoint_get_data(struct checkpoint *checkpoint)
+{
+    struct carried_data record;
+    struct stored_content *content;
+    checkpoint_get(checkpoint, &record, sizeof record);
+    if (!record.number)
+        return NULL;
+    HASH_FIND(hh, checkpoint->contents, &record.number, sizeof record.number, content);
+    if (!content) {
+        content = mem_new(sizeof *content);
+        content->data = read_content(checkpoint, &record);
+        content->number = record.number;
+        HASH_ADD(hh, checkpoint->contents, number, sizeof content->number, content);
+    }
+    return content->data;
+}
+
+void checkpoint_put_xattrs(struct checkpoint *checkpoint, const struct xattrs *xattrs)
+{
+    checkpoint_put(checkpoint, xattrs->packed.at, xattrs->packed.len);
+    checkpoint_put(checkpoint, xattrs->acl.at, xattrs->acl.len);
+}
+
+struct xattrs checkpoint_get_xattrs(struct checkpoint *checkpoint)
+{
+    size_t packed_len, acl_len;
+    void *packed = checkpoint_get_copy(checkpoint, &packed_len);
+    void *acl = checkpoint_get_copy(checkpoint, &acl_len);
+    const struct xattrs xattrs = xattrs_copy((struct bytes){packed, packed_len}, (struct bytes){acl, acl_len});
+    free(packed);
+    free(acl);
+    return xattrs;
+}
