@@ -140,8 +140,9 @@ void written_tick(struct written *written, bool reachable)
 
 uint64_t written_due_ms(const struct written *written)
 {
-    return number_min(written->timers ? written->timers->due_ms : UINT64_MAX,
-                      written->visits ? written->visits_due_ms : UINT64_MAX);
+    const uint64_t due_ms = number_min(written->timers ? written->timers->due_ms : UINT64_MAX,
+                                       written->visits ? written->visits_due_ms : UINT64_MAX);
+    return written->is_paused && due_ms > written->now_ms ? UINT64_MAX : due_ms;
 }
 
 /* --- outputs --- */
@@ -188,6 +189,7 @@ static void list_writers(const struct pending_version *version, struct written_c
     if (last && !pending_has_author(version, (int32_t)last))
         commit->writers[commit->writer_count++] = last == AUTHOR_PID_UNKNOWN ? 0 : (int32_t)last;
     commit->written_ms = version->written_ms ? version->written_ms : version->emptied_ms;
+    commit->written_ms -= number_min(commit->written_ms, version->paused_ms); /* A fence needs the real time. */
 }
 
 bool written_next_commit(struct written *written, struct written_commit *commit)

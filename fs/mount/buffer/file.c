@@ -22,7 +22,8 @@ void written_free(struct written *written)
 
 void written_set_time(struct written *written, uint64_t now_ms)
 {
-    written->now_ms = now_ms;
+    if (!written->is_paused)
+        written->now_ms = now_ms;
 }
 
 /* --- files --- */

@@ -1,4 +1,5 @@
 /* machine.h - the states of the machine of open files (written.h). Only this folder and its unit tests include it.
+ * A field that has to outlast a reload also belongs in carry.h.
  *
  * Uncommitted changes form *pending versions*. The last version of a file may be its *buffer*, which takes all writes.
  * The others are *sealed*. A version that begins with a truncation to zero is *whole*. Any other version changes the
@@ -138,6 +139,7 @@ struct pending_version {
     uint64_t generation;
     uint64_t emptied_ms;     /* When the file was last emptied, or 0. */
     uint64_t written_ms;     /* When the first write came, or 0. */
+    uint64_t paused_ms;      /* By how much written_resume has postponed those two times. */
     int32_t emptier, thread; /* The process and the thread of the last O_TRUNC, or 0. */
     bool by_open;            /* An open has emptied or created the file, so a close is to be expected. */
     bool changes;            /* It does more than create the file. */
@@ -182,6 +184,7 @@ struct written {
     uint32_t interval_ms;
     struct written_hooks hooks;
     uint64_t now_ms;
+    bool is_paused; /* The time stands still (carry.h). */
     uint64_t session;
     uint64_t bytes, old_bytes;
     uint64_t counter;

@@ -8,6 +8,7 @@
 #include "fs/mount/events/ghost_thread.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/versions/versions.h"
+#include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
 static bool kernel_knows(struct mount *mount, uint64_t id)
@@ -268,6 +269,8 @@ void ghosts_note_announced(struct ghosts *ghosts)
         return;
     atomic_store(&ghosts->handover->resting, info.rests);
     atomic_store(&ghosts->handover->announced, ghosts->zxid);
+    if (ghosts->pause == GHOSTS_FINISH)
+        ghosts->pause = GHOSTS_PAUSED;
 }
 
 void ghosts_announce(struct ghosts *ghosts, const struct changes *changes)
@@ -281,11 +284,23 @@ void ghosts_announce_difference(struct ghosts *ghosts, const struct changes *cha
     ghosts_begin(ghosts);
 }
 
+static void carry_event(struct ghosts *ghosts, const struct ghost_change *change)
+{
+    ghosts->carried =
+        mem_reserve(ghosts->carried, &ghosts->carried_capacity, ghosts->carried_count + 1, sizeof *ghosts->carried);
+    struct carried_event *event = &ghosts->carried[ghosts->carried_count++];
+    *event = (struct carried_event){.kind = change->kind, .id = change->id, .parent = change->parent};
+    snprintf(event->name, sizeof event->name, "%s", change->name);
+    snprintf(event->to_name, sizeof event->to_name, "%s", change->to_name ? change->to_name : "");
+}
+
 static void announce_one(struct ghosts *ghosts, const struct ghost_change *change)
 {
     mutex_lock(&ghosts->lock);
     if (!ghosts->stopping)
         ghost_queue_push(ghosts->queue, change);
+    if (ghosts->pause == GHOSTS_PAUSED)
+        carry_event(ghosts, change);
     mutex_unlock(&ghosts->lock);
     ghosts_begin(ghosts);
 }

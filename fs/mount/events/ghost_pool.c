@@ -185,7 +185,7 @@ static void idle(struct ghosts *ghosts)
 {
     uint64_t due_ns = ghost_queue_due_ns(ghosts->queue);
     struct timespec due = clock_at_ns(due_ns);
-    bool minds = due_ns && !ghosts->minded;
+    bool minds = due_ns && !ghosts->minded && ghosts->pause != GHOSTS_PAUSED;
     ghosts->idle++;
     if (minds) {
         ghosts->minded = true;
@@ -208,7 +208,7 @@ static void *ghost_main(void *arg)
     while (able && !ghosts->stopping) {
         if (ghost_queue_due_ns(ghosts->queue))
             ghost_queue_pass_time(ghosts->queue, clock_ns());
-        struct ghost_job *job = ghost_queue_take(ghosts->queue);
+        struct ghost_job *job = ghosts->pause == GHOSTS_PAUSED ? NULL : ghost_queue_take(ghosts->queue);
         if (!job)
             idle(ghosts);
         else if (!defer_if_barred(ghosts, job))

@@ -7,6 +7,7 @@
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/buffer/carry.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/writeback.h"
@@ -89,6 +90,14 @@ void files_tick(struct mount *mount)
     const bool reachable = mount_writable(mount) == ERR_OK;
     written_tick(files_lock(mount), reachable);
     mount->files->wakes_ms = UINT64_MAX;
+    files_unlock(mount);
+}
+
+void files_resume(struct mount *mount)
+{
+    written_resume(files_lock(mount), clock_ms());
+    for (struct file *file = mount->files->closing; file; file = file->closing_next)
+        file->closing_ms = clock_ms() + UNBORN_WAIT_MS;
     files_unlock(mount);
 }
 

@@ -91,6 +91,8 @@ bool files_show(struct mount *mount, fuse_ino_t ino, struct node_stat *stat);
 void files_locked(struct mount *mount, pid_t tid, bool certain);
 /* Serves the machine's timers. */
 void files_tick(struct mount *mount);
+/* Ends a pause of the machine (buffer/carry.h). Each awaited RELEASE gets its whole time again. */
+void files_resume(struct mount *mount);
 
 /* --- commits that wait for a RELEASE --- */
 

@@ -295,14 +295,22 @@ void handle_lose_lock(struct handle *handle)
     handle_mark(handle, HANDOVER_LOCKED, false);
 }
 
+struct handle *handle_inherit(struct mount *mount, struct handover_handle *left, bool session_lives)
+{
+    mutex_lock(&mount->handles->lock);
+    struct handle *handle = handle_add(mount, left);
+    mutex_unlock(&mount->handles->lock);
+    if (handle_is_marked(handle, HANDOVER_LOCK_LOST) || (handle_is_marked(handle, HANDOVER_LOCKED) && !session_lives))
+        handle_lose_lock(handle);
+    return handle;
+}
+
 static void restore_handle(struct mount *mount, struct handover_handle *left, bool session_lives,
                            bool (*reopen)(struct handle *handle, struct data **text))
 {
     uint32_t bits = atomic_load(&left->bits);
     struct data *data = NULL;
-    mutex_lock(&mount->handles->lock);
-    struct handle *handle = handle_add(mount, left);
-    mutex_unlock(&mount->handles->lock);
+    struct handle *handle = handle_inherit(mount, left, session_lives);
     if (bits & HANDOVER_DIRECTORY)
         return;
     bool there = handle->control == CONTROL_NONE ? find_data(mount, handle, &data) : reopen(handle, &data);
@@ -316,8 +324,6 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     handle->descriptor = written_restore(files_lock(mount), handle->file->written, handle, &left->bookmark,
                                          &handle->mode, session_lives);
     files_unlock(mount);
-    if (bits & HANDOVER_LOCK_LOST || ((bits & HANDOVER_LOCKED) && !session_lives))
-        handle_lose_lock(handle);
 }
 
 void handles_restore(struct mount *mount, bool session_lives, bool (*reopen)(struct handle *handle, struct data **text))

@@ -4,11 +4,12 @@
 #include <string.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/mount/base/checkpoint.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
-struct backup {
+struct carried_backup {
     uint64_t id, directory; /* `id` is 0 in a free slot. */
     pid_t process;
     uint64_t until_ms;
@@ -18,7 +19,7 @@ struct backup {
 struct backups {
     struct mutex lock;
     size_t next; /* the oldest slot */
-    struct backup slots[LIMIT_EDITOR_BACKUPS];
+    struct carried_backup slots[LIMIT_EDITOR_BACKUPS];
 };
 
 struct backups *backups_new(void)
@@ -60,7 +61,8 @@ void backups_note(fuse_req_t req, const struct op_rename *rename)
     struct backups *backups = mount_of(req)->backups;
     if (!is_to_backup(rename))
         return;
-    struct backup backup = {.id = find_clients_znode(mount_of(req), rename->from), .directory = rename->from.id};
+    struct carried_backup backup = {.id = find_clients_znode(mount_of(req), rename->from),
+                                    .directory = rename->from.id};
     backup.process = backup.id ? process_of(fuse_req_ctx(req)->pid) : 0;
     if (!backup.process)
         return;
@@ -76,11 +78,11 @@ void backups_note(fuse_req_t req, const struct op_rename *rename)
 uint64_t backups_find(fuse_req_t req, struct where name)
 {
     struct backups *backups = mount_of(req)->backups;
-    struct backup found = {0};
+    struct carried_backup found = {0};
     const uint64_t now_ms = clock_ms();
     mutex_lock(&backups->lock);
     for (size_t age = 1; age <= LIMIT_EDITOR_BACKUPS && !found.id; age++) {
-        const struct backup *slot =
+        const struct carried_backup *slot =
             &backups->slots[(backups->next + LIMIT_EDITOR_BACKUPS - age) % LIMIT_EDITOR_BACKUPS];
         if (slot->until_ms <= now_ms)
             break;
@@ -89,4 +91,20 @@ uint64_t backups_find(fuse_req_t req, struct where name)
     }
     mutex_unlock(&backups->lock);
     return found.id && found.process == process_of(fuse_req_ctx(req)->pid) ? found.id : 0;
+}
+
+void backups_export(const struct backups *backups, struct checkpoint *checkpoint)
+{
+    for (size_t i = 0; i < LIMIT_EDITOR_BACKUPS; i++) {
+        const struct carried_backup *slot = &backups->slots[(backups->next + i) % LIMIT_EDITOR_BACKUPS];
+        if (slot->id)
+            checkpoint_put(checkpoint, slot, sizeof *slot);
+    }
+    checkpoint_end_list(checkpoint);
+}
+
+void backups_import(struct backups *backups, struct checkpoint *checkpoint)
+{
+    while (checkpoint_next(checkpoint, &backups->slots[backups->next], sizeof *backups->slots))
+        backups->next = (backups->next + 1) % LIMIT_EDITOR_BACKUPS;
 }

@@ -9,6 +9,10 @@
 
 struct backups *backups_new(void);
 void backups_free(struct backups *backups);
+/* These two carry the table across a reload. No handler may run meanwhile. */
+struct checkpoint;
+void backups_export(const struct backups *backups, struct checkpoint *checkpoint);
+void backups_import(struct backups *backups, struct checkpoint *checkpoint);
 
 /* Notes a rename that is about to be submitted, if it may make a backup. */
 void backups_note(fuse_req_t req, const struct op_rename *rename);

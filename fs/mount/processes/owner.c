@@ -612,6 +612,23 @@ bool owners_removed(const struct mount *mount, uint64_t zxid)
     return mount->owners->removed_zxid == zxid;
 }
 
+bool owners_removed_after(const struct mount *mount, uint64_t zxid)
+{
+    return mount->owners->removed_zxid > zxid;
+}
+
+pid_t owners_unrecorded(struct mount *mount)
+{
+    mutex_lock(&mount->owners->lock);
+    const struct owned *owned = mount->owners->nodes;
+    while (owned && (owned->left || owned->stays))
+        owned = owned->hh.next;
+    uint64_t identity;
+    const pid_t pid = owned ? holders_process(mount, owned->key, &identity) : 0;
+    mutex_unlock(&mount->owners->lock);
+    return pid;
+}
+
 void owners_lose(struct mount *mount)
 {
     mutex_lock(&mount->owners->lock);

@@ -68,6 +68,10 @@ void owners_resynced(struct mount *mount, const struct changes *difference);
 /* Returns whether the entry applied last removed a dead process's nodes. If so, the kernel does not know of the removal
  * yet, although the entry is from this mount's session. */
 bool owners_removed(const struct mount *mount, uint64_t zxid);
+/* Returns whether that holds for a later entry. */
+bool owners_removed_after(const struct mount *mount, uint64_t zxid);
+/* Returns the owner of a node for which the handover had no room, or 0. Any thread may call it. */
+pid_t owners_unrecorded(struct mount *mount);
 void owners_lose(struct mount *mount); /* forgets all nodes: they went with the session */
 
 /* --- from the holders' thread --- */

@@ -315,3 +315,68 @@ struct fuse_lowlevel_ops txn_route(const struct fuse_lowlevel_ops *operations)
     routed.release = release_txn;
     return routed;
 }
+
+/* --- a reload --- */
+
+/* The text follows in the next record. */
+struct carried_txn {
+    uint64_t fh, base;
+    enum txn_state state;
+    uid_t uid;
+    gid_t gid;
+    pid_t opener, writer;
+    bool has_fenced_writer;
+    int code;
+};
+
+void txn_files_export(struct checkpoint *checkpoint)
+{
+    mutex_lock(&lock);
+    for (const struct txn_file *file = files; file; file = file->hh.next) {
+        const struct carried_txn record = {.fh = file->fh,
+                                           .state = file->state,
+                                           .uid = file->uid,
+                                           .gid = file->gid,
+                                           .opener = file->opener,
+                                           .writer = file->writer,
+                                           .has_fenced_writer = file->has_fenced_writer,
+                                           .code = file->code,
+                                           .base = file->base};
+        checkpoint_put(checkpoint, &record, sizeof record);
+        checkpoint_put(checkpoint, file->text, file->len);
+    }
+    mutex_unlock(&lock);
+    checkpoint_end_list(checkpoint);
+}
+
+void txn_files_import(struct checkpoint *checkpoint)
+{
+    mutex_lock(&lock);
+    for (struct carried_txn record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        struct txn_file *file = mem_alloc(sizeof *file);
+        *file = (struct txn_file){.fh = record.fh,
+                                  .state = record.state,
+                                  .uid = record.uid,
+                                  .gid = record.gid,
+                                  .opener = record.opener,
+                                  .writer = record.writer,
+                                  .has_fenced_writer = record.has_fenced_writer,
+                                  .code = record.code,
+                                  .base = record.base};
+        file->text = checkpoint_get_copy(checkpoint, &file->len);
+        file->room = file->len + 1;
+        text_bytes += file->len;
+        HASH_ADD(hh, files, fh, sizeof file->fh, file);
+    }
+    mutex_unlock(&lock);
+}
+
+bool txn_files_run(void)
+{
+    const struct txn_file *file;
+    mutex_lock(&lock);
+    for (file = files; file && file->state != TXN_RUNS;)
+        file = file->hh.next;
+    mutex_unlock(&lock);
+    return file;
+}
