@@ -53,6 +53,7 @@
     X(ORIGINS, "the opens whose path is not confirmed")                                                                \
     X(TURNS, "the directories whose events are behind")                                                                \
     X(SUBMOUNTS, "what is mounted inside the mount")                                                                   \
+    X(INFLOW, "the requests that have no answer yet")                                                                  \
     X(GETOPT, "the state of getopt(3) while a transaction is parsed")
 
 enum lock_rank {

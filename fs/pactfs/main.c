@@ -12,11 +12,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fs/mount/base/handover.h"
+#include "fs/mount/base/log.h"
+#include "fs/mount/versions/version_store.h"
+#include "fs/pactfs/reload_socket.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/supervisor.h"
+#include "fs/pactfs/worker.h"
 #include "proto/os/descriptors.h"
 #include "proto/os/log_queue.h"
 #include "proto/os/privileges.h"
+#include "proto/os/shared_memory.h"
 #include "proto/os/stderr_line.h"
 
 static int complain(const char *text)
@@ -29,9 +35,8 @@ static int complain(const char *text)
 
 /* The absolute path of an existing directory. A mount there whose daemon has died is left where it is until ours takes
  * its place: nothing is to be seen, or written, below it. */
-static const char *find_mountpoint(const char *given, struct stat *attributes)
+static const char *find_mountpoint(const char *given, char path[PATH_MAX], struct stat *attributes)
 {
-    static char path[PATH_MAX];
     *attributes = (struct stat){.st_mode = 0755, .st_uid = geteuid(), .st_gid = getegid()};
     bool dead = mount_is_dead(given);
     if (!realpath(given, path) || (!dead && stat(path, attributes))) {
@@ -93,23 +98,70 @@ static int go_to_background(void)
     _exit(has_status ? WEXITSTATUS(status) : STATUS_FAILED);
 }
 
+/* --- the memory that outlives a worker --- */
+
+static bool map_memory(struct options *options)
+{
+    struct mount_options *mount = &options->mount;
+    mount->handover = handover_map(options->handover_fd);
+    if (mount->versioned)
+        mount->versions = shared_memory_map(options->versions_fd, sizeof *mount->versions);
+    if (mount->handover && (mount->versions || !mount->versioned))
+        return true;
+    stderr_line("pactfs", "cannot map the handover: %s", strerror(errno));
+    return false;
+}
+
+/* Without these descriptors, the mount works but refuses a reload. */
+static bool create_memory(struct options *options)
+{
+    struct mount_options *mount = &options->mount;
+    mount->device = -1;
+    mount->checkpoint = shared_memory_create("pactfs-checkpoint", 0);
+    options->handover_fd = shared_memory_create("pactfs-handover", sizeof *mount->handover);
+    options->versions_fd = mount->versioned ? shared_memory_create("pactfs-versions", sizeof *mount->versions) : -1;
+    return map_memory(options);
+}
+
+/* Runs as the worker or the supervisor that a reload has started. */
+static int continue_mount(struct options *options, const struct inheritance *inheritance)
+{
+    options->mount.mountpoint = options->launch.mountpoint;
+    options->mount.device = inheritance->fds[FD_DEVICE];
+    options->mount.checkpoint = inheritance->fds[FD_CHECKPOINT];
+    options->handover_fd = inheritance->fds[FD_HANDOVER];
+    options->versions_fd = inheritance->fds[FD_VERSIONS];
+    if (!options->foreground)
+        log_to_syslog("pactfs");
+    if (!map_memory(options))
+        return STATUS_FAILED;
+    return inheritance->worker ? supervise_inherited(options, inheritance) : work_as_candidate(options, inheritance);
+}
+
 int main(int argc, char **argv)
 {
-    struct options options;
+    static struct options options;
     const sigset_t signals = signals_awaited();
     descriptors_fill_standard();
     privileges_leave_memory_out();
     log_queue_start();
-    options_read(argc, argv, &options);
+    const struct inheritance *inheritance = inheritance_receive();
+    options_read(argc, argv, inheritance ? &inheritance->launch : NULL, &options);
+    if (options.reloads)
+        return reload_socket_ask(options.mountpoint);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* to an embedded replica a limit on the size of files is a full disk */
     sigprocmask(SIG_BLOCK, &signals, NULL);
-    options.mount.mountpoint = find_mountpoint(options.mountpoint, &options.mount.covered);
+    if (inheritance)
+        return continue_mount(&options, inheritance);
+    options.mount.mountpoint = find_mountpoint(options.mountpoint, options.launch.mountpoint, &options.mount.covered);
     if (!options.mount.mountpoint)
         return status_of_failed_start(&options);
     if (mount_would_stack(options.mount.mountpoint))
         return STATUS_USAGE;
     if (!options.foreground)
         close_inherited(&options);
+    if (!create_memory(&options))
+        return STATUS_FAILED;
     return supervise(&options, options.foreground ? -1 : go_to_background());
 }

@@ -9,12 +9,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <syslog.h>
 #include <unistd.h>
 
 #include "fs/client/server_file.h"
 #include "fs/client/servers.h"
 #include "fs/pactfs/repeats.h"
+#include "proto/base/memory.h"
 #include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "proto/net/port.h"
@@ -32,11 +34,13 @@ static void keep(char *list)
 
 static const char help[] =
     "Usage: pactfs SERVERS MOUNTPOINT [-f] [-o OPTION,...]\n"
+    "       pactfs --reload MOUNTPOINT\n"
     "\n"
     "Mounts the tree that SERVERS store. The command returns as soon as the mount answers.\n"
     "  SERVERS            HOST:CLIENTPORT[,...], or file:PATH to read that list from a file,\n"
     "                     or embedded:DIR to run a replica inside this process\n"
     "  -f                 stay in the foreground and log to stderr instead of syslog\n"
+    "  --reload           replace the program of a running mount with the one that is installed now\n"
     "  --help             print this text\n"
     "  --version          print the version\n"
     "\n"
@@ -68,7 +72,8 @@ static const char help[] =
     "  history_size=SIZE      use at most this much disk space for the history (default 1G)\n"
     "\n"
     "Exit status: 0 after umount or SIGTERM, 1 if pactfs cannot mount or continue, 2 for an invalid option or value.\n"
-    "With -o wait, 3 if the start has failed and would fail again, as with a key that the replicas refuse.\n";
+    "With -o wait, 3 if the start has failed and would fail again, as with a key that the replicas refuse.\n"
+    "With --reload, 0 if the new program serves, 1 if the reload has failed, 3 if the mount needs a restart.\n";
 
 __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const char *format, ...)
 {
@@ -89,15 +94,18 @@ static char *kept_copy(const char *text)
     return copy;
 }
 
+static const struct launch *inherited_launch; /* NULL unless a reload has started this program. */
+
 /* A daemon leaves its working directory, and its next worker starts from there. The directory need not exist yet. */
 static const char *absolute(const char *path)
 {
     char here[PATH_MAX], whole[2 * PATH_MAX];
     if (*path == '/')
         return path;
-    if (!getcwd(here, sizeof here))
+    if (!inherited_launch && !getcwd(here, sizeof here))
         usage_error("%s: the working directory is not known: %s", path, strerror(errno));
-    if (snprintf(whole, sizeof whole, "%s/%s", here, path) >= (int)sizeof whole)
+    if (snprintf(whole, sizeof whole, "%s/%s", inherited_launch ? inherited_launch->directory : here, path) >=
+        (int)sizeof whole)
         usage_error("%s: the path is too long", path);
     return kept_copy(whole);
 }
@@ -378,11 +386,11 @@ static void read_servers(struct options *options, char *servers)
     }
     if (!strncmp(servers, "file:", strlen("file:")) && !isdigit((unsigned char)servers[strlen("file:")])) {
         options->server_file = absolute(servers + strlen("file:"));
-        options->addresses = read_server_file(options->server_file);
+        options->addresses = inherited_launch ? inherited_launch->addresses : read_server_file(options->server_file);
     } else {
         text_tighten(servers, ",");
     }
-    check_servers(options->addresses, mount_outlasts_outage(&options->mount));
+    check_servers(options->addresses, inherited_launch || mount_outlasts_outage(&options->mount));
 }
 
 /* Refuses options that need or exclude one another. */
@@ -417,12 +425,49 @@ void options_set_title(const struct options *options, const char *word)
     snprintf(title, room, "%s %s %s", word, options->mountpoint, options->servers);
 }
 
-void options_read(int argc, char **argv, struct options *options)
+/* getopt reorders the original, and options_set_title overwrites it. */
+static char **copy_arguments(int argc, char **argv)
 {
-    static const struct option long_options[] = {
-        {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {0}};
+    char **copy = mem_array((size_t)argc, sizeof *copy);
+    for (int i = 1; i < argc; i++)
+        copy[i - 1] = mem_text(argv[i]);
+    return copy;
+}
+
+/* In the archive, the kernel has executed the loader, and only argv[0] names the program. After a search of PATH, only
+ * the kernel knows the directory. */
+static void note_launch(struct options *options, const char *name)
+{
+    struct launch *launch = &options->launch;
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes this pointer as a number. */
+    const char *program = strchr(name, '/') ? name : (const char *)getauxval(AT_EXECFN);
+    if (getcwd(launch->directory, sizeof launch->directory) || *program == '/')
+        snprintf(launch->program, sizeof launch->program, "%s", absolute(program));
+    snprintf(launch->addresses, sizeof launch->addresses, "%s", options->addresses);
+    launch->keys = options->mount.keys;
+    launch->foreground = options->foreground;
+}
+
+static void read_key(struct mount_options *mount)
+{
+    char text[512];
+    if (inherited_launch)
+        mount->keys = inherited_launch->keys;
+    else if (keys_read(mount->key_file, &mount->keys, text, sizeof text) != ERR_OK)
+        usage_error("key=%s: %s", mount->key_file, text);
+    mount->key_file = absolute(mount->key_file);
+}
+
+void options_read(int argc, char **argv, const struct launch *launch, struct options *options)
+{
+    static const struct option long_options[] = {{"help", no_argument, NULL, 'h'},
+                                                 {"version", no_argument, NULL, 'V'},
+                                                 {"reload", no_argument, NULL, 'R'},
+                                                 {INHERITANCE_OPTION, no_argument, NULL, 'T'},
+                                                 {0}};
     static struct repeats repeats; /* It stays reachable if an error ends the process. */
-    *options = (struct options){.mount = {.root = "/"}};
+    *options = (struct options){.mount = {.root = "/"}, .arguments = copy_arguments(argc, argv)};
+    inherited_launch = launch;
     title = argv[0]; /* before getopt orders the words anew */
     title_end = argv[argc - 1] + strlen(argv[argc - 1]);
     for (int option; (option = getopt_long(argc, argv, "fho:V", long_options, NULL)) != -1;) {
@@ -433,22 +478,32 @@ void options_read(int argc, char **argv, struct options *options)
             options->foreground = true;
         } else if (option == 'o') {
             read_list(options, &repeats, optarg);
-        } else {
+        } else if (option == 'R') {
+            options->reloads = true;
+        } else if (option != 'T') {
             exit(STATUS_USAGE); /* getopt has printed the message. */
+        } else if (!launch) {
+            usage_error("--" INHERITANCE_OPTION ": only a reload gives this option");
         }
     }
     repeats_free(&repeats);
-    options->foreground |= service_is_main();
+    if (options->reloads) {
+        if (argc - optind != 1 || optind - (strcmp(argv[optind - 1], "--") == 0) != 2)
+            usage_error("usage: pactfs --reload MOUNTPOINT; a reload keeps the mount's options");
+        options->mountpoint = argv[optind];
+        return;
+    }
+    options->foreground |= launch ? launch->foreground : service_is_main();
     options->mount.background = !options->foreground;
     if (argc - optind != 2)
         usage_error("usage: pactfs SERVERS MOUNTPOINT [-f] [-o OPTION,...] (see --help)");
     read_servers(options, kept_copy(argv[optind]));
     options->mountpoint = kept_copy(argv[optind + 1]);
-    const char *key_file = options->mount.key_file;
     check_together(options);
-    char text[512];
-    if (key_file && keys_read(key_file, &options->mount.keys, text, sizeof text) != ERR_OK)
-        usage_error("key=%s: %s", key_file, text);
-    if (key_file)
-        options->mount.key_file = absolute(key_file);
+    if (options->mount.key_file)
+        read_key(&options->mount);
+    if (launch)
+        options->launch = *launch;
+    else
+        note_launch(options, argv[0]);
 }

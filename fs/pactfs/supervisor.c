@@ -7,7 +7,7 @@
  *     always be reaped then, as the kernel may hold threads of it (ghosts) until what they asked is answered, by the
  *     next; so a worker's first thread never asks the mount for anything.
  *  3. What a worker must know of the one before is in the handover (fs/mount/base/handover.h), which belongs to this
- *     process and is never looked into by it but for whether there is one, and whether the kernel can send calls again.
+ *     process. This process reads only what it needs to decide whether another worker can go on.
  *  4. This process touches neither the mount nor the network, has one thread, and waits in one place.
  *  5. A worker does not outlive this process: the mount then answers ENOTCONN. It is not unmounted: no program is to
  *     write into the directory below.
@@ -20,6 +20,7 @@
  *             ends, or is killed otherwise    the end, with its status, or 1; the mount is removed
  *  serving    is killed, or crashes           starting anew, with another
  *             was told to end, not by us      it is killed
+ *             leaves a checkpoint             starting anew, with the candidate of reload.h
  *             ends                            the end, with its status
  *  … anew     says that the mount answers     serving
  *             ends: it cannot go on           the end, with its status: the mount stays, dead
@@ -45,7 +46,7 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
-#include "fs/mount/versions/version_store.h"
+#include "fs/pactfs/reload.h"
 #include "fs/pactfs/signals.h"
 #include "fs/pactfs/worker.h"
 #include "proto/net/resolver.h"
@@ -66,9 +67,9 @@ struct supervisor {
     int signals; /* signalfd */
     struct fuse_session *attached;
 
-    pid_t worker;
-    int control; /* the socket to it */
-    int thread;  /* a pidfd on its first thread; -1: this kernel has none, and the end of the socket tells */
+    struct reload reload;
+    struct child worker;
+    int thread; /* a pidfd on its first thread; -1: this kernel has none, and the end of the socket tells */
     bool answers, ending;
     bool started;                 /* A worker has said that the mount answers, or that it waits in the background. */
     int said;                     /* the status with which it said that it ends; -1: it has not */
@@ -94,45 +95,64 @@ static bool may_wait(const struct supervisor *supervisor)
     return !supervisor->answers && is_kept(supervisor);
 }
 
+static bool has_drained(const struct supervisor *supervisor)
+{
+    return supervisor->answers && atomic_load(&supervisor->options->mount.handover->has_checkpoint);
+}
+
+/* Only a worker that serves can end the session cleanly. So signals stay pending while a reload changes the workers. */
+static bool defers_signals(const struct supervisor *supervisor)
+{
+    return supervisor->reload.state > RELOAD_CHECKS;
+}
+
 /* --- a worker's beginning --- */
 
 __attribute__((noreturn)) static void become_worker(struct supervisor *supervisor, pid_t parent, int control)
 {
-    sigset_t child;
+    close(supervisor->reload.listener);
+    close(supervisor->reload.asker);
     close(supervisor->signals);
-    close(supervisor->control);
+    close(supervisor->worker.control);
     if (supervisor->ready >= 0)
         close(supervisor->ready);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != parent)
         _exit(1);
-    prctl(PR_SET_NAME, "pactfs-worker");
-    /* Writing a core would wait for all threads, and a ghost's for an answer that only the next worker can give. */
-    if (geteuid() == 0)
-        prctl(PR_SET_DUMPABLE, 0);
-    options_set_title(supervisor->options, "pactfs-worker");
-    sigemptyset(&child);
-    sigaddset(&child, SIGCHLD);
-    sigprocmask(SIG_UNBLOCK, &child, NULL);
     exit(work(supervisor->options, control));
 }
 
-static bool start_worker(struct supervisor *supervisor)
+static void watch_worker(struct supervisor *supervisor)
+{
+    supervisor->answers = false;
+    supervisor->said = -1;
+    supervisor->thread = (int)syscall(SYS_pidfd_open, supervisor->worker.pid, PIDFD_OF_THREAD);
+}
+
+static bool fork_worker(struct supervisor *supervisor)
 {
     int ends[2];
     pid_t parent = getpid();
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends))
         return false;
-    supervisor->control = ends[0];
-    supervisor->answers = false;
-    supervisor->said = -1;
+    supervisor->worker.control = ends[0];
     supervisor->options->mount.in_use = is_in_use(supervisor);
     fflush(NULL);
-    supervisor->worker = fork();
-    if (supervisor->worker == 0)
+    supervisor->worker.pid = fork();
+    if (supervisor->worker.pid == 0)
         become_worker(supervisor, parent, ends[1]);
     close(ends[1]);
-    supervisor->thread = (int)syscall(SYS_pidfd_open, supervisor->worker, PIDFD_OF_THREAD);
-    return supervisor->worker > 0;
+    return supervisor->worker.pid > 0;
+}
+
+static bool start_worker(struct supervisor *supervisor)
+{
+    supervisor->answers = false;
+    if (!fork_worker(supervisor)) {
+        log_at(LOG_ERR, "cannot start a worker: %s", strerror(errno));
+        return false;
+    }
+    watch_worker(supervisor);
+    return true;
 }
 
 /* --- what a worker says --- */
@@ -150,7 +170,7 @@ static void send_device(const struct supervisor *supervisor, char word, int devi
         message.msg_controllen = sizeof control;
         memcpy(CMSG_DATA(&control.head), &device, sizeof device);
     }
-    sendmsg(supervisor->control, &message, MSG_NOSIGNAL);
+    sendmsg(supervisor->worker.control, &message, MSG_NOSIGNAL);
 }
 
 /* A command that goes to the background is not the service, although it may have inherited the service's socket. */
@@ -165,6 +185,8 @@ static void attach(struct supervisor *supervisor)
     struct mount_options *mount = &supervisor->options->mount;
     if (!supervisor->attached)
         supervisor->attached = mount_attach(mount);
+    if (supervisor->attached && supervisor->reload.listener < 0)
+        supervisor->reload.listener = reload_socket_listen(mount->handover->device);
     mount->device = supervisor->attached ? mount_attached_device(supervisor->attached) : -1;
     send_device(supervisor, supervisor->attached ? SAY_ATTACH : SAY_NO, mount->device);
     if (supervisor->attached && mount_is_early(mount)) {
@@ -194,14 +216,15 @@ static bool tell_ready(struct supervisor *supervisor)
 static void end_worker(struct supervisor *supervisor)
 {
     supervisor->ending = true;
-    kill(supervisor->worker, may_wait(supervisor) ? SIGKILL : SIGTERM);
+    kill(supervisor->worker.pid, may_wait(supervisor) ? SIGKILL : SIGTERM);
 }
 
 /* Workers before this one that the kernel has let go. */
 static void reap_previous(const struct supervisor *supervisor)
 {
     siginfo_t info = {0};
-    while (!waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) && info.si_pid && info.si_pid != supervisor->worker)
+    while (!waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) && info.si_pid &&
+           info.si_pid != supervisor->worker.pid && info.si_pid != supervisor->reload.candidate.pid)
         waitpid(info.si_pid, NULL, 0);
 }
 
@@ -221,14 +244,14 @@ static void end_told(struct supervisor *supervisor)
     take_signals(supervisor);
     if (!supervisor->ending)
         log_line("a signal told the worker to end, which only its supervisor is to be told");
-    kill(supervisor->worker, supervisor->ending ? SIGTERM : SIGKILL);
+    kill(supervisor->worker.pid, supervisor->ending ? SIGTERM : SIGKILL);
 }
 
 /* False: the worker has closed its descriptors. */
 static bool hear(struct supervisor *supervisor)
 {
-    char said[2] = {0}, word;
-    ssize_t got = recv(supervisor->control, said, sizeof said, MSG_DONTWAIT);
+    char said[RELOAD_TEXT_BYTES] = {0}, word;
+    ssize_t got = recv(supervisor->worker.control, said, sizeof said - 1, MSG_DONTWAIT);
     if (got < 0)
         return errno == EAGAIN || errno == EINTR;
     if (got == 0)
@@ -238,13 +261,17 @@ static bool hear(struct supervisor *supervisor)
         supervisor->said = said[1];
     if (word == SAY_ATTACH)
         attach(supervisor);
-    if (word == SAY_TOLD)
+    if (word == SAY_TOLD && !defers_signals(supervisor))
         end_told(supervisor);
+    if (word == SAY_CANNOT)
+        reload_refused(&supervisor->reload, said + 1);
     supervisor->answers |= word == SAY_ANSWERS;
     if (word == SAY_ANSWERS)
         notify_status(supervisor, "STATUS=");
     if ((word == SAY_ANSWERS || word == SAY_WAITS) && !tell_ready(supervisor))
         end_worker(supervisor);
+    if (word == SAY_ANSWERS && !supervisor->ending)
+        reload_answered(&supervisor->reload, supervisor->worker);
     return true;
 }
 
@@ -257,12 +284,12 @@ static int reap(struct supervisor *supervisor)
     int status = SIGKILL;
     pid_t reaped = 0;
     for (int i = 0; i < REAP_MS && !reaped; i++) {
-        reaped = waitpid(supervisor->worker, &status, WNOHANG);
+        reaped = waitpid(supervisor->worker.pid, &status, WNOHANG);
         if (!reaped)
             nanosleep(&step, NULL);
     }
     if (!reaped)
-        kill(supervisor->worker, SIGKILL);
+        kill(supervisor->worker.pid, SIGKILL);
     if (reaped > 0)
         return status;
     return supervisor->said >= 0 ? supervisor->said << 8 : SIGKILL;
@@ -277,23 +304,29 @@ static int device_to_watch(const struct supervisor *supervisor)
 static int wait_for_worker(struct supervisor *supervisor)
 {
     struct pollfd fds[] = {{.fd = supervisor->signals, .events = POLLIN},
-                           {.fd = supervisor->control, .events = POLLIN},
+                           {.fd = supervisor->worker.control, .events = POLLIN},
                            {.fd = supervisor->thread, .events = POLLIN},
                            {.fd = -1},
-                           {.fd = -1}};
+                           {.fd = -1},
+                           {.events = POLLIN}};
     do {
-        take_signals(supervisor);
+        int timeout_ms;
+        if (!defers_signals(supervisor))
+            take_signals(supervisor);
+        reload_step(&supervisor->reload, supervisor->worker, supervisor->answers && !supervisor->ending);
+        fds[0].fd = defers_signals(supervisor) ? -1 : supervisor->signals;
+        fds[5].fd = reload_awaits(&supervisor->reload, &timeout_ms);
         fds[3].fd = device_to_watch(supervisor);
         fds[4].fd = supervisor->ending ? -1 : supervisor->ready; /* It fails when the starting command is killed. */
-        if (poll(fds, 5, -1) < 0 && errno != EINTR)
+        if (poll(fds, 6, timeout_ms) < 0 && errno != EINTR)
             break;
         if ((fds[3].revents | fds[4].revents) & POLLERR)
             end_worker(supervisor);
     } while (hear(supervisor) && !(fds[2].revents & POLLIN));
-    close(supervisor->control);
+    close(supervisor->worker.control);
     if (supervisor->thread >= 0)
         close(supervisor->thread);
-    return reap(supervisor);
+    return has_drained(supervisor) ? 0 : reap(supervisor); /* Calls wait, so reap_previous collects such a worker. */
 }
 
 /* Whether a worker that ended so is no reason to start another: it will crash again. A worker that was killed from
@@ -316,19 +349,20 @@ static const char *signal_name(int signal)
     return name ? name : "?";
 }
 
-/* Whether the mount is to go on, with another worker. */
-static bool goes_on(struct supervisor *supervisor, int status)
+/* Whether the mount is to go on, with another worker. `is_planned`: the last one has drained, or was on trial. */
+static bool goes_on(struct supervisor *supervisor, int status, bool is_planned)
 {
     const struct handover *handover = supervisor->options->mount.handover;
-    if (!WIFSIGNALED(status) || supervisor->ending || !is_kept(supervisor))
+    if (!(WIFSIGNALED(status) || is_planned) || supervisor->ending || !is_kept(supervisor))
         return false;
     int signal = WTERMSIG(status);
-    log_at(LOG_ERR, "the worker was ended by SIG%s", signal_name(signal));
-    if (atomic_load(&handover->init_len) && !handover->resumable) {
+    if (WIFSIGNALED(status))
+        log_at(LOG_ERR, "the worker was ended by SIG%s", signal_name(signal));
+    if (atomic_load(&handover->init_len) && !handover->resumable && !atomic_load(&handover->has_checkpoint)) {
         log_at(LOG_ERR, "this kernel cannot send calls again (Linux 6.9 can): the mount has ended");
         return false;
     }
-    if (!crashes_too_often(supervisor, signal))
+    if (is_planned || !crashes_too_often(supervisor, signal))
         return true;
     log_at(LOG_ERR, "%d crashes within %d s: the mount has ended", CRASHES, CRASHES_MS / 1000);
     return false;
@@ -342,38 +376,72 @@ static int open_signals(void)
     return signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-/* Returns NULL if there is no memory. */
-static struct handover *make_handover(const struct mount_options *options)
+/* Returns false if the mount is to end. */
+static bool replace_worker(struct supervisor *supervisor, int status)
 {
-    struct handover *handover = handover_new();
-    if (!handover || !options->versioned)
-        return handover;
-    handover->versions = version_store_new();
-    return handover->versions ? handover : NULL;
+    const bool is_planned = has_drained(supervisor) || supervisor->reload.state == RELOAD_STARTS;
+    if (!reload_replace(&supervisor->reload, &supervisor->worker, status))
+        return goes_on(supervisor, status, is_planned) && start_worker(supervisor);
+    watch_worker(supervisor);
+    return true;
+}
+
+/* Follows the worker and its successors until the mount ends. Returns the exit status. */
+static int keep_mount(struct supervisor *supervisor)
+{
+    int status;
+    do
+        status = wait_for_worker(supervisor);
+    while (replace_worker(supervisor, status));
+    close(supervisor->reload.listener); /* The next mount may get the same device. */
+    bool killed = WIFSIGNALED(status), served = is_in_use(supervisor);
+    bool cannot_go_on = served && !supervisor->ending && (killed || !supervisor->answers);
+    if (killed && !supervisor->ending && !is_kept(supervisor))
+        stderr_line("pactfs", "the worker was ended by SIG%s", signal_name(WTERMSIG(status)));
+    if (supervisor->attached)
+        mount_detach(supervisor->attached, &supervisor->options->mount, cannot_go_on);
+    return killed ? !supervisor->ending : WEXITSTATUS(status) ? WEXITSTATUS(status) : cannot_go_on;
+}
+
+static bool begin_supervisor(struct supervisor *supervisor, struct options *options, int ready)
+{
+    *supervisor = (struct supervisor){.options = options,
+                                      .ready = ready,
+                                      .signals = open_signals(),
+                                      .reload = {.options = options, .listener = -1, .asker = -1}};
+    if (supervisor->signals >= 0 && resolver_share())
+        return true;
+    stderr_line("pactfs", "cannot start: %s", strerror(errno));
+    return false;
 }
 
 int supervise(struct options *options, int ready)
 {
-    struct supervisor supervisor = {.options = options, .ready = ready, .signals = open_signals()};
-    int status = 1 << 8;
-    options->mount.device = -1;
-    options->mount.handover = make_handover(&options->mount);
-    if (!options->mount.handover || supervisor.signals < 0 || !resolver_share()) {
-        stderr_line("pactfs", "cannot start: %s", strerror(errno));
-        return 1;
-    }
-    do {
-        if (!start_worker(&supervisor)) {
-            log_at(LOG_ERR, "cannot start a worker: %s", strerror(errno));
-            break;
-        }
-        status = wait_for_worker(&supervisor);
-    } while (goes_on(&supervisor, status));
-    bool killed = WIFSIGNALED(status), served = is_in_use(&supervisor);
-    bool cannot_go_on = served && !supervisor.ending && (killed || !supervisor.answers);
-    if (killed && !supervisor.ending && !is_kept(&supervisor))
-        stderr_line("pactfs", "the worker was ended by SIG%s", signal_name(WTERMSIG(status)));
-    if (supervisor.attached)
-        mount_detach(supervisor.attached, &options->mount, cannot_go_on);
-    return killed ? !supervisor.ending : WEXITSTATUS(status);
+    struct supervisor supervisor;
+    return begin_supervisor(&supervisor, options, ready) && start_worker(&supervisor) ? keep_mount(&supervisor)
+                                                                                      : STATUS_FAILED;
+}
+
+/* A later worker needs the replicas' addresses even if the name server is down by then. */
+static void look_up_replicas(const struct options *options)
+{
+    struct servers servers;
+    char text[256];
+    if (!options->directory)
+        (void)servers_parse(&servers, options->addresses, 0, text, sizeof text);
+}
+
+int supervise_inherited(struct options *options, const struct inheritance *inheritance)
+{
+    struct supervisor supervisor;
+    look_up_replicas(options);
+    if (!begin_supervisor(&supervisor, options, -1))
+        return STATUS_FAILED;
+    supervisor.attached = mount_adopt(&options->mount);
+    supervisor.worker = (struct child){inheritance->worker, inheritance->fds[FD_CONTROL]};
+    watch_worker(&supervisor);
+    supervisor.started = supervisor.answers = true;
+    reap_previous(&supervisor);
+    reload_conclude(&supervisor.reload, inheritance);
+    return keep_mount(&supervisor);
 }

@@ -2,10 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -14,12 +17,14 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/worker/inflow.h"
 #include "fs/pactfs/signals.h"
+#include "proto/base/memory.h"
 #include "proto/os/descriptors.h"
 #include "proto/os/log_queue.h"
 #include "replica/runtime/embedded.h"
 
-enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };
+enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20, CONTACT_MS = 5000 };
 
 static _Atomic int failure; /* why the embedded replica ended */
 static int supervisor;      /* the socket */
@@ -47,18 +52,46 @@ static bool say(char word)
     return send(supervisor, &word, 1, MSG_NOSIGNAL) == 1;
 }
 
+static void say_cannot(const char *reason)
+{
+    char *message = mem_format("%c%s", SAY_CANNOT, reason);
+    send(supervisor, message, strlen(message), MSG_NOSIGNAL);
+    free(message);
+}
+
+/* Ends the process, and leaves the session to the next worker. */
+__attribute__((noreturn)) static void leave_mount(int status)
+{
+    log_queue_flush();
+    _exit(status);
+}
+
+static void hear_supervisor(struct mount *mount)
+{
+    char word = 0, text[512];
+    if (recv(supervisor, &word, 1, MSG_DONTWAIT) == 0)
+        leave_mount(STATUS_FAILED);
+    if (word != SAY_DRAIN)
+        return;
+    if (mount_drain(mount, text, sizeof text) == ERR_OK)
+        leave_mount(0);
+    say_cannot(text);
+}
+
 /* The mount's end is the supervisor's to decide, or our own; one that others send here ends this process at most, as
  * SIGKILL would. From a terminal both of us get it. */
-static void wait_for_end(void)
+static void wait_for_end(struct mount *mount, int signals)
 {
-    sigset_t signals = signals_awaited();
-    siginfo_t info;
+    struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = supervisor, .events = POLLIN}};
+    struct signalfd_siginfo info;
     for (;;) {
-        if (sigwaitinfo(&signals, &info) < 0)
-            continue;
-        if (info.si_pid == getpid() || info.si_pid == getppid())
+        poll(fds, 2, -1);
+        if (read(signals, &info, sizeof info) != sizeof info)
+            hear_supervisor(mount);
+        else if ((pid_t)info.ssi_pid == getpid() || (pid_t)info.ssi_pid == getppid())
             return;
-        say(SAY_TOLD);
+        else
+            say(SAY_TOLD);
     }
 }
 
@@ -156,6 +189,25 @@ static int status_of_start(const struct options *options, int code)
     return passes || options->mount.in_use ? STATUS_FAILED : status_of_failed_start(options);
 }
 
+/* Returns a descriptor for the awaited signals, or -1. */
+static int prepare_process(const struct options *options)
+{
+    const sigset_t awaited = signals_awaited();
+    sigset_t unblocked;
+    prctl(PR_SET_NAME, "pactfs-worker");
+    /* Writing a core would wait for all threads, and a ghost's for an answer that only the next worker can give. */
+    if (geteuid() == 0)
+        prctl(PR_SET_DUMPABLE, 0);
+    options_set_title(options, "pactfs-worker");
+    close(options->handover_fd);
+    close(options->versions_fd);
+    sigemptyset(&unblocked);
+    sigaddset(&unblocked, SIGCHLD);
+    sigaddset(&unblocked, INFLOW_WAKE_SIGNAL);
+    sigprocmask(SIG_UNBLOCK, &unblocked, NULL);
+    return signalfd(-1, &awaited, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
 int work(struct options *options, int control)
 {
     struct embedded *embedded = NULL;
@@ -168,15 +220,22 @@ int work(struct options *options, int control)
     options->mount.members = options->server_file ? update_server_file : NULL;
     options->mount.arg = options;
     options->mount.attach = ask_for_device;
+    const int signals = prepare_process(options);
     int code = descriptors_allow(text, sizeof text);
+    if (code == ERR_OK && signals < 0)
+        code = ERR_TOO_MANY;
     if (code == ERR_OK)
         code = find_servers(options, &embedded, text, sizeof text);
     if (code == ERR_OK)
         code = mount_start(&options->mount, &mount, text, sizeof text);
+    if (code != ERR_OK && options->mount.is_on_trial) {
+        say_cannot(*text ? text : error_text(code));
+        leave_mount(STATUS_FAILED);
+    }
     if (code != ERR_OK)
         log_at(LOG_ERR, "%s", *text ? text : error_text(code));
     if (code == ERR_OK && say_answers(options, mount, again))
-        wait_for_end();
+        wait_for_end(mount, signals);
     int failed = atomic_load(&failure);
     if (failed)
         log_at(LOG_ERR, "the embedded replica has ended: %s", error_text(failed));
@@ -188,4 +247,48 @@ int work(struct options *options, int control)
     if (send(supervisor, end, sizeof end, MSG_NOSIGNAL) < 0)
         log_line("the supervisor has gone: %s", strerror(errno));
     return end[1];
+}
+
+/* --- a reload's candidate --- */
+
+/* The running worker's link does not show that a new process finds the replicas' addresses, and is admitted. */
+static int contact_replica(const struct options *options, char *text, size_t text_len)
+{
+    const struct client_handover *handover = &options->mount.handover->client;
+    char members[SERVERS_TEXT_BYTES];
+    struct client_options reach = {.servers = options->addresses,
+                                   .keys = options->mount.keys,
+                                   .key_file = options->mount.key_file,
+                                   .observer = true,
+                                   .asks_only = true,
+                                   .unknown_hosts = true};
+    struct client *client;
+    if (atomic_load(&handover->members_zxid)) {
+        servers_print(&handover->servers, members);
+        reach.servers = members;
+    }
+    int code = client_open(&reach, &client, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    code = client_wait_ready(client, CONTACT_MS);
+    client_close(client);
+    return code == ERR_OK ? code : error_say(code, text, text_len, "%s", client_ready_text(&reach.keys, code));
+}
+
+int work_as_candidate(struct options *options, const struct inheritance *inheritance)
+{
+    char word = 0, text[512];
+    supervisor = inheritance->fds[FD_CONTROL];
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* The execution of a file with capabilities has cleared this setting. */
+    if (!options->directory && contact_replica(options, text, sizeof text) != ERR_OK) {
+        fprintf(stderr, "%s\n", text);
+        return STATUS_FAILED;
+    }
+    log_queue_flush();
+    dup2(inheritance->fds[FD_LOG], STDERR_FILENO);
+    close(inheritance->fds[FD_LOG]);
+    if (!say(SAY_READY) || recv(supervisor, &word, 1, 0) != 1 || word != SAY_START)
+        return STATUS_FAILED;
+    options->mount.in_use = options->mount.is_on_trial = true;
+    return work(options, supervisor);
 }

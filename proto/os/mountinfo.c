@@ -55,6 +55,8 @@ static bool parse_mount(struct mountinfo *table)
     *source = 0;
     table->type = type + strlen(" - ");
     table->source = source + 1;
+    const char *owner = strstr(table->source + strcspn(table->source, " "), ",user_id=");
+    table->owner = owner ? (uid_t)strtoul(owner + strlen(",user_id="), NULL, 10) : 0;
     table->source[strcspn(table->source, " ")] = 0;
     unescape_octal(table->source);
     unescape_octal(table->root);

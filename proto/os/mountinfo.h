@@ -12,6 +12,7 @@ struct mountinfo {
     long long id, parent;
     dev_t device;
     char *root, *point, *type, *source; /* without escapes; valid until the next line */
+    uid_t owner;                        /* The user who has made a FUSE mount, or else 0. */
     char *text;
     size_t room;
 };

@@ -21,7 +21,7 @@ static struct handover *handover;
 /* The previous worker has answered three lookups of the directory. */
 static struct inodes *next_worker(void)
 {
-    handover = handover_new();
+    handover = handover_map(-1);
     assert_non_null(handover);
     struct inodes *before = inodes_new(handover);
     inodes_count(before, DIRECTORY, 3);
@@ -113,7 +113,7 @@ static fuse_ino_t link_unnamed(struct inodes *inodes, uint64_t id)
 static void a_linked_file_keeps_its_nodeid_until_the_kernel_forgets_it(void **state)
 {
     (void)state;
-    handover = handover_new();
+    handover = handover_map(-1);
     struct inodes *inodes = inodes_new(handover);
     for (uint64_t id = LINKED; id < LINKED + 3; id++) {
         const fuse_ino_t nodeid = link_unnamed(inodes, id);
@@ -131,7 +131,7 @@ static void a_linked_file_keeps_its_nodeid_until_the_kernel_forgets_it(void **st
 static void the_next_worker_knows_the_nodeid_of_a_linked_file(void **state)
 {
     (void)state;
-    handover = handover_new();
+    handover = handover_map(-1);
     struct inodes *inodes = inodes_new(handover);
     const fuse_ino_t forgotten = link_unnamed(inodes, LINKED), kept = link_unnamed(inodes, LINKED + 1);
     inodes_count(inodes, forgotten, -2);

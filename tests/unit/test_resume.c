@@ -22,7 +22,7 @@ static struct handover *receive_init(uint32_t body_len, uint32_t flags2)
         struct fuse_init_in init;
     } sent = {.head = {.len = (uint32_t)sizeof sent.head + body_len, .opcode = FUSE_INIT, .unique = 2},
               .init = {.major = 7, .minor = 31, .flags = FUSE_ASYNC_READ, .flags2 = flags2}};
-    struct mount mount = {.handover = handover_new()};
+    struct mount mount = {.handover = handover_map(-1)};
     char got[256];
     int ends[2];
     assert_non_null(mount.handover);

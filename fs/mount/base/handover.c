@@ -1,14 +1,13 @@
 #include "fs/mount/base/handover.h"
 
 #include <stddef.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
-struct handover *handover_new(void)
+#include "proto/os/shared_memory.h"
+
+struct handover *handover_map(int fd)
 {
-    void *at =
-        mmap(NULL, sizeof(struct handover), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return at == MAP_FAILED ? NULL : at;
+    return shared_memory_map(fd, sizeof(struct handover));
 }
 
 _Atomic uint64_t *handover_add_ghost(struct handover *handover, pid_t tid)

@@ -16,7 +16,6 @@
  *   ghosts              the ghost threads of previous workers: calls that they still make are refused
  *   retries             threads whose call the kernel is expected to repeat
  *   refused             directories in which systemd got ENOENT because no replica answered
- *   versions            with -o versions, the versions and names that the kernel may have cached
  *   known               a bit for each inode that the kernel has looked up: it may be watched */
 #ifndef PACT_HANDOVER_H
 #define PACT_HANDOVER_H
@@ -26,6 +25,10 @@
 
 #include "fs/client/session/learner_handover.h"
 #include "fs/mount/buffer/bookmark.h"
+
+/* The version of all that a reload passes to another program: this handover, the store of versions, the checkpoint and
+ * fs/pactfs/inheritance.h. CONTRIBUTING.md says how to change them. */
+enum { HANDOVER_FORMAT = 1 };
 
 enum {
     HANDOVER_INIT_BYTES = 256,
@@ -135,7 +138,8 @@ struct handover {
     _Atomic uint64_t retries[HANDOVER_RETRIES]; /* See fs/mount/ops/common/retry.c. 0 in a free slot. */
     _Atomic uint64_t refused[HANDOVER_REFUSED]; /* See fs/mount/events/path_units.c. 0 in a free slot. */
     _Atomic bool has_refused;
-    struct version_store *versions; /* A shared mapping (version_store.h), or NULL without -o versions. */
+    /* The last worker has left a checkpoint (checkpoint.h), and no worker has served a call since. */
+    _Atomic bool has_checkpoint;
     _Atomic uint64_t last_past;
     struct handover_past pasts[LIMIT_PASTS];
     _Atomic uint64_t announced; /* All changes up to this zxid have been announced. */
@@ -146,9 +150,8 @@ struct handover {
     _Atomic uint64_t known[HANDOVER_KNOWN_IDS / 64];
 };
 
-/* Maps a handover that all processes forked from this one share. Only written pages take memory. Returns NULL if there
- * is no memory. */
-struct handover *handover_new(void);
+/* Maps a handover, as shared_memory_map does. */
+struct handover *handover_map(int fd);
 /* Returns whether a worker has served a tree, so that there is state to take over. */
 bool handover_left(const struct handover *handover);
 /* Visits a copy of each open description until a visit returns true. Returns whether one did. */

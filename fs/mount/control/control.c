@@ -146,6 +146,7 @@ static void say_session(struct mount *mount, struct text *text)
         say(text, "cache_age_ms %" PRId64 "\n", age_ms);
     say_holders(mount, text);
     say_events(mount, text);
+    say(text, "release %s\n", PACT_VERSION);
     const struct kernel_lacks lacks = kernel_lacks(mount);
     if (*lacks.names)
         say(text, "kernel_lacks%s\n", lacks.names);

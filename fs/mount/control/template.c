@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/mount/base/checkpoint.h"
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
@@ -16,7 +17,7 @@ enum {
     NAME_BYTES = 1024, /* FUSE's longest name; longer ones are not remembered */
 };
 
-struct slot {
+struct carried_template {
     uint64_t parent, id; /* id 0: free */
     pid_t tgid;
     uint64_t until_ms;
@@ -26,7 +27,7 @@ struct slot {
 struct templates {
     struct mutex lock;
     size_t next;
-    struct slot slots[SLOTS];
+    struct carried_template slots[SLOTS];
 };
 
 struct templates *templates_new(void)
@@ -43,11 +44,11 @@ void templates_free(struct templates *templates)
 }
 
 /* Finds the newest slot with this name, in this thread group unless tgid is 0. */
-static struct slot *slot_find(struct templates *templates, uint64_t parent, const char *name, pid_t tgid)
+static struct carried_template *slot_find(struct templates *templates, uint64_t parent, const char *name, pid_t tgid)
 {
     uint64_t now = clock_ms();
     for (size_t i = 1; i <= SLOTS; i++) {
-        struct slot *slot = &templates->slots[(templates->next + SLOTS - i) % SLOTS];
+        struct carried_template *slot = &templates->slots[(templates->next + SLOTS - i) % SLOTS];
         if (slot->id && slot->parent == parent && (!tgid || slot->tgid == tgid) && slot->until_ms > now &&
             !strcmp(slot->name, name))
             return slot;
@@ -61,7 +62,7 @@ void templates_add(struct templates *templates, uint64_t parent, const char *nam
     if (!tgid || strlen(name) > NAME_BYTES)
         return;
     mutex_lock(&templates->lock);
-    struct slot *slot = slot_find(templates, parent, name, tgid);
+    struct carried_template *slot = slot_find(templates, parent, name, tgid);
     if (!slot) {
         slot = &templates->slots[templates->next];
         templates->next = (templates->next + 1) % SLOTS;
@@ -83,8 +84,24 @@ uint64_t templates_find(struct templates *templates, uint64_t parent, const char
     if (!tgid)
         return 0;
     mutex_lock(&templates->lock);
-    const struct slot *slot = slot_find(templates, parent, name, tgid);
+    const struct carried_template *slot = slot_find(templates, parent, name, tgid);
     uint64_t id = slot ? slot->id : 0;
     mutex_unlock(&templates->lock);
     return id && inquire_creates(tid) == ANSWER_NO ? id : 0;
+}
+
+void templates_export(const struct templates *templates, struct checkpoint *checkpoint)
+{
+    for (size_t i = 0; i < SLOTS; i++) {
+        const struct carried_template *slot = &templates->slots[(templates->next + i) % SLOTS];
+        if (slot->id)
+            checkpoint_put(checkpoint, slot, sizeof *slot);
+    }
+    checkpoint_end_list(checkpoint);
+}
+
+void templates_import(struct templates *templates, struct checkpoint *checkpoint)
+{
+    while (checkpoint_next(checkpoint, &templates->slots[templates->next], sizeof *templates->slots))
+        templates->next = (templates->next + 1) % SLOTS;
 }

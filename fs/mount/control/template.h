@@ -14,6 +14,10 @@ struct templates;
 
 struct templates *templates_new(void);
 void templates_free(struct templates *templates);
+/* These two carry the table across a reload. No handler may run meanwhile. */
+struct checkpoint;
+void templates_export(const struct templates *templates, struct checkpoint *checkpoint);
+void templates_import(struct templates *templates, struct checkpoint *checkpoint);
 
 /* Remembers that thread `tid` made a znode by this name. */
 void templates_add(struct templates *templates, uint64_t parent, const char *name, pid_t tid, uint64_t id);

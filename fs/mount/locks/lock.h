@@ -31,6 +31,12 @@ void locks_free(struct locks *locks);
 /* Restores the session's locks and waits in a new worker, after handles_restore. Waits are kept until the kernel sends
  * their calls again. Locks of descriptions that were closed are released. */
 void locks_restore(struct locks *locks);
+/* Returns whether locks_restore would rebuild all that is here. If so, *parked is the number of calls that wait. */
+bool locks_are_idle(struct locks *locks, size_t *parked);
+/* Returns whether an interrupted request will lose its place in the queue unless it is read again soon. */
+bool locks_expect_restart(struct locks *locks);
+/* Tells that the kernel's calls are read again after a pause, in which a RELEASE or a repeated call may have waited. */
+void locks_resume(struct locks *locks);
 
 /* --- what the client tells, in its thread --- */
 

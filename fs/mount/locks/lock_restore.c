@@ -5,8 +5,12 @@
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/holder.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 
-enum { RESTORED_KEEP_MS = 1000 }; /* until a call that waited must have been sent again */
+enum {
+    RESTORED_KEEP_MS = 1000,  /* After locks_resume, a call that waited comes again within this time. */
+    UNSERVED_KEEP_MS = 60000, /* A new worker with many cached files takes a while to get there. */
+};
 
 struct found {
     struct lock_info *list;
@@ -63,7 +67,7 @@ static void restore_lock(struct locks *locks, const struct lock_info *info)
     struct lock_holders holders = find_holders(locks, handle, info);
     mutex_lock(&locks->mutex);
     if (info->waiting)
-        wait_restore(locks, handle, &op, &holders, info->lock, clock_ms() + RESTORED_KEEP_MS);
+        wait_restore(locks, handle, &op, &holders, info->lock, clock_ms() + UNSERVED_KEEP_MS);
     else
         held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
     locks_leave(locks);
@@ -76,4 +80,40 @@ void locks_restore(struct locks *locks)
     for (size_t i = 0; i < found.count; i++)
         restore_lock(locks, &found.list[i]);
     free(found.list);
+}
+
+bool locks_are_idle(struct locks *locks, size_t *parked)
+{
+    mutex_lock(&locks->mutex);
+    bool is_idle = !locks->releases && !locks->unnamed;
+    *parked = 0;
+    for (const struct lock_node *node = locks->nodes; node; node = node->hh.next)
+        for (const struct wait *wait = node->waits; wait; wait = wait->next) {
+            is_idle &= wait->req && wait->lock;
+            ++*parked;
+        }
+    locks_leave(locks);
+    return is_idle;
+}
+
+void locks_resume(struct locks *locks)
+{
+    const uint64_t now_ms = clock_ms();
+    mutex_lock(&locks->mutex);
+    for (struct lock_node *node = locks->nodes; node; node = node->hh.next) {
+        for (struct held_lock *held_lock = node->held_locks; held_lock; held_lock = held_lock->next)
+            held_lock->flushed_ms = now_ms;
+        for (struct wait *wait = node->waits; wait; wait = wait->next)
+            wait->until_ms = number_min(wait->until_ms, now_ms + RESTORED_KEEP_MS);
+    }
+    pthread_cond_signal(&locks->moved);
+    locks_leave(locks);
+}
+
+bool locks_expect_restart(struct locks *locks)
+{
+    mutex_lock(&locks->mutex);
+    const bool expects = waits_due_ms(locks) != UINT64_MAX;
+    locks_leave(locks);
+    return expects;
 }

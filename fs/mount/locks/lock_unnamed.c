@@ -264,3 +264,12 @@ void unnamed_free(struct locks *locks)
         drop_lock(locks, locks->unnamed);
     }
 }
+
+bool unnamed_any(struct locks *locks, pid_t *pid)
+{
+    mutex_lock(&locks->mutex);
+    const bool any = locks->unnamed;
+    *pid = any ? (pid_t)locks->unnamed->info.pid : 0;
+    locks_leave(locks);
+    return any;
+}

@@ -14,6 +14,8 @@ bool unnamed_conflict(struct locks *locks, const struct op_lock *op, struct lock
 /* Names the file `ino` as handles_name does (handle.h), and passes its locks to the cluster. It runs in the client
  * thread. */
 bool unnamed_name(struct locks *locks, fuse_ino_t ino, uint64_t id, struct data **last);
+/* Returns whether there is such a lock, and sets *pid to the process that has asked for it. */
+bool unnamed_any(struct locks *locks, pid_t *pid);
 void unnamed_free(struct locks *locks); /* Call it after the mount has ended. */
 
 #endif

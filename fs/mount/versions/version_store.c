@@ -1,14 +1,5 @@
 #include "fs/mount/versions/version_store.h"
 
-#include <sys/mman.h>
-
-struct version_store *version_store_new(void)
-{
-    void *at = mmap(NULL, sizeof(struct version_store), PROT_READ | PROT_WRITE,
-                    MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return at == MAP_FAILED ? NULL : at;
-}
-
 bool version_is(fuse_ino_t ino)
 {
     return ino / VERSIONS_DIRECTORY == 1;

@@ -26,10 +26,6 @@ struct version_store {
     struct version_record records[LIMIT_VERSIONS];
 };
 
-/* Maps a store that all processes forked from this one share. Only written pages take memory. Returns NULL if there is
- * no memory. */
-struct version_store *version_store_new(void);
-
 /* Returns whether a node id is a version's, or VERSIONS_DIRECTORY. */
 bool version_is(fuse_ino_t ino);
 /* Returns a node id for the record at this index. No worker has used that id before. */

@@ -24,14 +24,14 @@ enum {
     NAMES_MAX = LIMIT_VERSIONS / 4,  /* Beyond this, further names of directories are not cached. */
 };
 
-struct versions *versions_new(struct mount *mount, struct version_inodes inodes)
+struct versions *versions_new(struct mount *mount, struct version_store *store, struct version_inodes inodes)
 {
-    if (!mount->handover->versions)
+    if (!store)
         return NULL;
     struct versions *versions = mem_new(sizeof *versions);
     versions->mount = mount;
     versions->inodes = inodes;
-    versions->store = mount->handover->versions;
+    versions->store = store;
     versions->expiry = expiry_new(fuse_lowlevel_notify_inval_entry);
     mutex_init(&versions->lock, RANK_VERSIONS);
     entries_restore(versions);

@@ -20,6 +20,7 @@
 #ifndef PACT_VERSIONS_H
 #define PACT_VERSIONS_H
 
+#include "fs/mount/base/checkpoint.h"
 #include "fs/mount/base/xattrs.h"
 #include "fs/mount/versions/version_store.h"
 
@@ -42,8 +43,12 @@ struct version_inodes {
     bool (*kept)(struct inodes *inodes, uint64_t id);
 };
 
-/* Takes over the records of the previous worker. Returns NULL if the handover has no store. */
-struct versions *versions_new(struct mount *mount, struct version_inodes inodes);
+/* Takes over the records of the previous worker. Returns NULL if `store` is NULL. */
+struct versions *versions_new(struct mount *mount, struct version_store *store, struct version_inodes inodes);
+/* These carry the content of versions across a reload, because the file may have changed by then. They do nothing if
+ * `versions` is NULL. */
+void versions_export(struct versions *versions, struct checkpoint *checkpoint);
+void versions_import(struct versions *versions, struct checkpoint *checkpoint);
 
 /* --- following the view. The first four functions do nothing if `versions` is NULL --- */
 

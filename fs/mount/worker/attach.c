@@ -183,11 +183,22 @@ static bool is_gone(const struct fuse_session *attached)
     return poll(&look, 1, 0) == 1 && (look.revents & POLLERR);
 }
 
+/* Detaches a mount. Without root, only the setuid fusermount3 may do that. */
+static void detach_lazily(const char *mountpoint)
+{
+    char *arguments[] = {"fusermount3", "-u", "-q", "-z", "--", (char *)mountpoint, NULL};
+    pid_t child;
+    if (geteuid() == 0)
+        umount2(mountpoint, MNT_DETACH);
+    else if (!posix_spawnp(&child, arguments[0], NULL, NULL, arguments, environ))
+        waitpid(child, NULL, 0);
+}
+
 /* If our mount is gone, a new mount at the same place may have the same device number, so that is checked first. */
 void attach_unmount(const struct fuse_session *session, const char *mountpoint, dev_t device)
 {
     if (device && !is_gone(session) && attach_device(mountpoint) == device)
-        umount2(mountpoint, MNT_DETACH);
+        detach_lazily(mountpoint);
 }
 
 bool mount_is_dead(const char *mountpoint)
@@ -203,17 +214,6 @@ bool mount_would_stack(const char *mountpoint)
     log_at(LOG_ERR, "another pactfs serves %s; after pactctl init or join, the unit to restart is pactfs@mnt-pact",
            mountpoint);
     return true;
-}
-
-/* Detaches a dead mount. Without root, only the setuid fusermount3 may do that. */
-static void detach_dead(const char *mountpoint)
-{
-    char *arguments[] = {"fusermount3", "-u", "-q", "-z", "--", (char *)mountpoint, NULL};
-    pid_t child;
-    if (geteuid() == 0)
-        umount2(mountpoint, MNT_DETACH);
-    else if (!posix_spawnp(&child, arguments[0], NULL, NULL, arguments, environ))
-        waitpid(child, NULL, 0);
 }
 
 /* libfuse 3.14 does not know nosymfollow, so a mount through libfuse is refused if it needs that flag. */
@@ -238,7 +238,7 @@ static int mount_over_dead(struct fuse_session *session, const struct mount_opti
     int device = geteuid() == 0 ? root_mount_instead(options) : -1;
     if (device >= 0)
         return attach_mounted(session, device);
-    detach_dead(options->mountpoint);
+    detach_lazily(options->mountpoint);
     return mount_anew(session, options);
 }
 
@@ -279,6 +279,15 @@ void mount_alert_covered(const char *mountpoint)
     close(clone);
 }
 
+static bool is_adopted; /* libfuse does not know the path of such a mount, and so cannot unmount it. */
+
+struct fuse_session *mount_adopt(const struct mount_options *options)
+{
+    struct fuse_session *session = attach_session(options, NULL);
+    is_adopted = true;
+    return session && !attach_mounted(session, options->device) ? session : NULL;
+}
+
 int mount_attached_device(struct fuse_session *attached)
 {
     return fuse_session_fd(attached);
@@ -292,7 +301,7 @@ static struct fuse_session *volatile left;
 void mount_detach(struct fuse_session *attached, const struct mount_options *options, bool keep)
 {
     bool root = geteuid() == 0;
-    if (root && !keep)
+    if ((root || is_adopted) && !keep)
         attach_unmount(attached, options->mountpoint, options->handover->device);
     if ((!root && !keep) || is_gone(attached)) {
         fuse_session_unmount(attached);

@@ -59,8 +59,7 @@ static void keep_init(struct handover *handover, const void *at, size_t len)
 /* If a resent call opens something, forgets the handle from its first attempt: nobody knows of that handle. */
 static void forget_opened(struct mount *mount, const struct fuse_in_header *in)
 {
-    if ((in->unique & REQUEST_RESENT) &&
-        (in->opcode == FUSE_OPEN || in->opcode == FUSE_OPENDIR || in->opcode == FUSE_CREATE))
+    if (in->opcode == FUSE_OPEN || in->opcode == FUSE_OPENDIR || in->opcode == FUSE_CREATE)
         handles_forget(mount, in->unique & ~REQUEST_RESENT);
 }
 
@@ -115,11 +114,18 @@ ssize_t resume_receive(int fd, void *at, size_t len, void *arg)
             keep_init(mount->handover, at, (size_t)got);
         resolve_aliases(in, (size_t)got);
         translate(mount, in, (size_t)got);
-        forget_opened(mount, in);
+        if (in->unique & REQUEST_RESENT)
+            forget_opened(mount, in);
         follow_links(mount, in);
         request_set_unique(in->unique);
         return got;
     }
+}
+
+void resume_imported(struct mount *mount, const struct fuse_in_header *in)
+{
+    forget_opened(mount, in);
+    request_set_unique(in->unique);
 }
 
 /* --- taking over --- */

@@ -9,6 +9,10 @@
  * and refuses calls from the ghost threads of previous workers. */
 ssize_t resume_receive(int fd, void *at, size_t len, void *mount);
 
+/* Prepares a call from the checkpoint, as resume_receive does for a call that the kernel sends again. */
+struct fuse_in_header;
+void resume_imported(struct mount *mount, const struct fuse_in_header *in);
+
 /* These take over what the previous worker left, before the loop starts. */
 void resume_calls(struct mount *mount); /* Call it once the client is ready, before anything is submitted. */
 int resume_init(struct mount *mount);   /* replays the first worker's INIT: ERR_OK or IO */

@@ -4,7 +4,9 @@
 
 #include "fs/mount/base/mount.h"
 #include "fs/mount/worker/backlog.h"
+#include "fs/mount/worker/drain.h"
 #include "fs/mount/worker/early.h"
+#include "fs/mount/worker/inflow.h"
 #include "fs/mount/worker/outage.h"
 #include "fs/mount/worker/readers.h"
 #include "fs/mount/worker/saver.h"
@@ -15,6 +17,9 @@ struct serving {
     const struct mount_options *options;
     pthread_t loop;
     struct readers readers;
+    struct inflow *inflow;
+    struct drain drain;
+    struct checkpoint *checkpoint; /* That of the previous worker, until the start is over. Otherwise NULL. */
     struct backlog backlog;
     struct outage outage;
     bool has_lost_root;            /* The log has said so. Only the client thread uses this. */

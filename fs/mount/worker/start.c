@@ -30,6 +30,7 @@
 #include "fs/mount/control/control.h"
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/events/ghost_pause.h"
 #include "fs/mount/files/closes.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
@@ -92,9 +93,23 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
     turns_note_reply(mount->turns, unique & ~REQUEST_RESENT);
     readers_replying(&serving->readers);
     const ssize_t sent = writev(fd, iov, count);
+    const int error = errno;
+    inflow_answered(serving->inflow, unique);
+    errno = error;
     if (is_first)
         atomic_store(&serving->init_answered, true);
     return sent;
+}
+
+/* The requests that have waited for the first tree, or in the previous worker, come before the kernel's. */
+static ssize_t next_request(struct serving *serving, int fd, void *at, size_t len)
+{
+    size_t got = inflow_take_imported(serving->inflow, at, len);
+    if (got)
+        resume_imported(&serving->mount, at);
+    else
+        got = early_take(serving->early, at, len);
+    return got ? (ssize_t)got : resume_receive(fd, at, len, serving);
 }
 
 static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
@@ -102,11 +117,11 @@ static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
     struct serving *serving = userdata;
     const struct fuse_in_header *in = at;
     thread_serves_kernel();
-    ssize_t got = (ssize_t)early_take(serving->early, at, len);
-    if (!got) {
-        readers_await(&serving->readers, fd);
-        got = resume_receive(fd, at, len, userdata);
-    }
+    inflow_handled(serving->inflow);
+    readers_await(&serving->readers, fd);
+    inflow_await(serving->inflow);
+    const ssize_t got = next_request(serving, fd, at, len);
+    inflow_received(serving->inflow, got < (ssize_t)sizeof *in ? NULL : in);
     if (got < (ssize_t)sizeof *in)
         return got;
     readers_received(&serving->readers, in->pid);
@@ -164,7 +179,7 @@ static int start_early(struct serving *serving, char *text, size_t text_len)
     return serving->early ? ERR_OK : error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
 }
 
-/* SIGUSR2 only interrupts the loop's wait. */
+/* The signal only interrupts a wait of the loop or of its threads. */
 static void on_wake(int number)
 {
     (void)number;
@@ -191,7 +206,7 @@ static void end_loop(struct serving *serving)
     fuse_session_exit(serving->mount.session);
     for (;;) {
         const struct timespec until = clock_at_ns((uint64_t)clock_wall_ns() + WAKE_MS * UINT64_C(1000000));
-        pthread_kill(serving->loop, SIGUSR2);
+        pthread_kill(serving->loop, INFLOW_WAKE_SIGNAL);
         if (!pthread_timedjoin_np(serving->loop, NULL, &until))
             break;
     }
@@ -207,6 +222,12 @@ static int open_saved_file(struct serving *serving, char *text, size_t text_len)
     if (code == ERR_OK)
         serving->saver = saver_new(&serving->mount, options, serving->saved_file);
     return code;
+}
+
+static int open_checkpoint(struct serving *serving, char *text, size_t text_len)
+{
+    serving->checkpoint = checkpoint_open(serving->options->checkpoint);
+    return serving->checkpoint ? ERR_OK : error_say(ERR_IO, text, text_len, "cannot take over: %s", strerror(errno));
 }
 
 static bool is_initialized(struct serving *serving)
@@ -230,21 +251,31 @@ static int await_init(struct serving *serving, char *text, size_t text_len)
     return error_say(ERR_IO, text, text_len, "%s does not answer", mount->mountpoint);
 }
 
+/* This precedes all answers, because the kernel's cache is from the previous worker. It also precedes the first read of
+ * a call, or that call would be resent too. */
+static void continue_calls(struct serving *serving)
+{
+    struct mount *mount = &serving->mount;
+    cache_start(mount->cache);
+    locks_resume(mount->locks);
+    if (atomic_exchange(&mount->handover->has_checkpoint, false))
+        files_resume(mount);
+    else
+        resume_resend(mount);
+}
+
 static int start_loop(struct serving *serving, char *text, size_t text_len)
 {
     struct mount *mount = &serving->mount;
     struct sigaction wake = {.sa_handler = on_wake};
     struct ghosts *ghosts;
-    sigaction(SIGUSR2, &wake, NULL);
+    sigaction(INFLOW_WAKE_SIGNAL, &wake, NULL);
     early_stop(serving->early);
     atomic_store(&mount->handover->early, false);
     atomic_store(&serving->in_use, true);
     mount->device = mount->handover->device;
-    if (mount->resumed) {
-        /* This precedes all answers, because the kernel's cache is from the previous worker. */
-        cache_start(mount->cache);
-        resume_resend(mount); /* This precedes the first read of a call, or that call would be resent too. */
-    }
+    if (mount->resumed)
+        continue_calls(serving);
     if (!versions_start(mount->versions) || pthread_create(&serving->loop, NULL, run_loop, serving))
         return error_say(ERR_TOO_MANY, text, text_len, "cannot start a thread");
     serving->looping = true;
@@ -261,19 +292,24 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
         snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
     else
         atomic_store(&mount->ghosts, ghosts);
+    if (code == ERR_OK && serving->checkpoint)
+        ghosts_import(ghosts, serving->checkpoint);
     client_wake_idle(mount->client); /* The idle callback announces the backlog. */
     return code;
 }
 
 /* Takes over what the previous worker left under `session`. If that session was lost meanwhile, its holders are fenced,
  * as that worker would have done. */
-static void take_over(struct mount *mount, uint64_t session)
+static void take_over(struct mount *mount, uint64_t session, struct checkpoint *checkpoint)
 {
     bool lives = session && session == atomic_load(&mount->own_session);
     resume_calls(mount);
     owners_resume(mount);
     orphans_restore(mount);
-    handles_restore(mount, lives, control_reopen);
+    if (checkpoint)
+        drain_import(mount, checkpoint, lives);
+    else
+        handles_restore(mount, lives, control_reopen);
     if (lives) {
         fence_restore(mount);
         locks_restore(mount->locks);
@@ -325,7 +361,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .kernel_permissions = geteuid() == 0,
     };
     mount->cache = cache_new(mount);
-    mount->versions = versions_new(mount, (struct version_inodes){inodes_count, inodes_kept});
+    mount->versions = versions_new(mount, options->versions, (struct version_inodes){inodes_count, inodes_kept});
     mount->holders = holders_new(mount, LIMIT_HOLDERS);
     mount->locks = locks_new(mount);
     return mount->holders && mount->locks;
@@ -352,9 +388,12 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     serving->options = options;
     serving->device = options->device;
     serving->in_use = options->in_use;
+    serving->inflow = inflow_new();
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
     bool left = handover_left(options->handover);
     uint64_t session = atomic_load(&options->handover->client.session);
+    if (code == ERR_OK && atomic_load(&options->handover->has_checkpoint))
+        code = open_checkpoint(serving, text, text_len);
     if (code == ERR_OK && options->cache_file)
         code = open_saved_file(serving, text, text_len);
     if (code == ERR_OK && !left)
@@ -372,11 +411,18 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     if (code == ERR_OK && !left && !atomic_load(&serving->mount.cached_ns) && atomic_load(&serving->mount.own_session))
         files_compare_clocks(&serving->mount, 0, began_ns); /* The new session is an entry. */
     if (code == ERR_OK && left)
-        take_over(&serving->mount, session);
+        take_over(&serving->mount, session, serving->checkpoint);
     if (code == ERR_OK && !serving->early)
         code = open_session(serving, text, text_len);
     if (code == ERR_OK)
         code = start_loop(serving, text, text_len);
+    if (serving->checkpoint)
+        checkpoint_close(serving->checkpoint);
+    serving->checkpoint = NULL;
+    if (code == ERR_OK)
+        checkpoint_discard(options->checkpoint);
+    else if (options->is_on_trial)
+        return code;
     serving->stays = code != ERR_OK && (options->in_use || serving->backgrounded);
     if (code != ERR_OK)
         mount_stop(&serving->mount);
@@ -445,6 +491,7 @@ void mount_stop(struct mount *mount)
     templates_free(mount->templates);
     backups_free(mount->backups);
     early_free(serving->early);
+    inflow_free(serving->inflow);
     free(mount->resumed);
     record_close(mount->record, !fence_sweep(mount));
     owners_free(mount->owners);

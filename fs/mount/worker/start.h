@@ -50,7 +50,12 @@ struct mount_options {
     void (*members)(void *arg, const char *servers);
     void (*ended)(void *arg); /* Called in another thread when the mount is unmounted from outside. */
     void *arg;
-    struct handover *handover; /* The state that a dead worker has left, and that this one leaves to the next. */
+    struct handover *handover;      /* The state that a dead worker has left, and that this one leaves to the next. */
+    struct version_store *versions; /* It outlives a worker too. NULL without -o versions. */
+    int checkpoint;                 /* The file of base/checkpoint.h, which another process keeps. */
+    /* If the start fails, the previous program takes over again. mount_start then leaves the session and all else as a
+     * kill would, and the caller ends the process with _exit. */
+    bool is_on_trial;
     int device; /* The descriptor of /dev/fuse, which another process keeps. If it is -1, `attach` provides it. */
     /* Has that process run mount_attach, and returns the descriptor or -1. */
     int (*attach)(void);
@@ -76,6 +81,9 @@ bool mount_would_stack(const char *mountpoint);
 /* Mounts without serving; the kernel's calls wait for a worker. A dead mount or a placeholder at that path is replaced.
  * Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *mount_attach(const struct mount_options *options);
+/* Takes the place of mount_attach for a mount that another program has made, and whose descriptor is options->device.
+ */
+struct fuse_session *mount_adopt(const struct mount_options *options);
 int mount_attached_device(struct fuse_session *attached);
 /* Raises IN_CREATE in the directory underneath the mount. Mounting raises no event, so an earlier watcher such as a
  * .path unit of systemd would keep watching that directory. Does nothing without root. */
@@ -89,6 +97,11 @@ void mount_detach(struct fuse_session *attached, const struct mount_options *opt
  * takeover from another process waits for the replicas without a limit. If the takeover fails, the existing mount
  * stays. */
 int mount_start(const struct mount_options *options, struct mount **mount, char *text, size_t text_len);
+
+enum { MOUNT_DRAIN_MS = 10000 }; /* mount_drain begins no attempt after this time. */
+/* Brings the mount to rest, and leaves a checkpoint for the next worker (drain.h). After ERR_OK, the caller ends the
+ * process with _exit. After an error, `text` says why, and the mount serves on. */
+int mount_drain(struct mount *mount, char *text, size_t text_len);
 
 /* Stops the ghosts, the mount and the session, and frees them. Staged data of files that are still open is lost, as
  * with any forced unmount. */

@@ -157,6 +157,7 @@ static void on_idle(void *arg)
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     versions_settle(mount->versions);
     backlog_idle(backlog_of(arg));
+    drain_client_idle(&serving->drain);
     if (serving->in_use)
         outage_look(&serving->outage, mount, ghosts);
     if (ghosts && mount->root != ROOT_ID)

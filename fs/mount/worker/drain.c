@@ -1,0 +1,243 @@
+#include "fs/mount/worker/drain.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+#include "fs/mount/buffer/carry.h"
+#include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode_carry.h"
+#include "fs/mount/control/template.h"
+#include "fs/mount/events/ghost_pause.h"
+#include "fs/mount/files/closes.h"
+#include "fs/mount/files/handle_carry.h"
+#include "fs/mount/locks/lock_unnamed.h"
+#include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/txn/txn_file.h"
+#include "fs/mount/processes/backups.h"
+#include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/process.h"
+#include "fs/mount/versions/versions.h"
+#include "fs/mount/worker/serving.h"
+#include "proto/os/clock.h"
+
+enum {
+    LOOK_US = 500,
+    ATTEMPT_MS = 50, /* An attempt gets this time, and four round trips. The mount then serves for this time. */
+};
+
+static void sleep_us(long us)
+{
+    nanosleep(&(struct timespec){.tv_nsec = us * 1000}, NULL);
+}
+
+/* Sleeps for a moment. Returns false if the time is up. */
+static bool look_again(uint64_t until_ms)
+{
+    sleep_us(LOOK_US);
+    return clock_ms() < until_ms;
+}
+
+/* --- the checkpoint --- */
+
+/* Returns 0 or an errno. */
+static int export_worker(struct serving *serving)
+{
+    struct mount *mount = &serving->mount;
+    struct checkpoint *checkpoint = checkpoint_create(serving->options->checkpoint);
+    if (!checkpoint)
+        return errno;
+    inodes_export(mount, checkpoint);
+    handles_export(mount, checkpoint);
+    versions_export(mount->versions, checkpoint);
+    txn_files_export(checkpoint);
+    templates_export(mount->templates, checkpoint);
+    backups_export(mount->backups, checkpoint);
+    inflow_export(serving->inflow, checkpoint);
+    ghosts_export(mount->ghosts, checkpoint);
+    return checkpoint_close(checkpoint);
+}
+
+void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives)
+{
+    cache_begin_read(mount->cache);
+    inodes_import(mount->inodes, checkpoint);
+    handles_import(mount, checkpoint, session_lives);
+    versions_import(mount->versions, checkpoint);
+    cache_end_read(mount->cache);
+    txn_files_import(checkpoint);
+    templates_import(mount->templates, checkpoint);
+    backups_import(mount->backups, checkpoint);
+    inflow_import(((struct serving *)mount)->inflow, checkpoint);
+}
+
+/* --- the client thread --- */
+
+void drain_client_idle(struct drain *drain)
+{
+    enum client_rest asked = CLIENT_THREAD_ASKED;
+    if (atomic_compare_exchange_strong(&drain->client, &asked, CLIENT_THREAD_RESTS))
+        while (atomic_load(&drain->client) == CLIENT_THREAD_RESTS)
+            sleep_us(LOOK_US);
+}
+
+static bool rest_client(struct serving *serving, uint64_t until_ms)
+{
+    atomic_store(&serving->drain.client, CLIENT_THREAD_ASKED);
+    client_wake_idle(serving->mount.client);
+    while (atomic_load(&serving->drain.client) != CLIENT_THREAD_RESTS)
+        if (!look_again(until_ms))
+            return false;
+    return true;
+}
+
+static void note_synced(void *arg, const struct result *result)
+{
+    struct drain *drain = arg;
+    atomic_store(&drain->sync_code, result->code);
+    atomic_fetch_sub(&drain->syncs, 1);
+}
+
+/* The next worker serves nothing before it has a tree, so a reload during an outage would stop all reads. */
+static bool reaches_majority(struct serving *serving, uint64_t until_ms)
+{
+    struct drain *drain = &serving->drain;
+    atomic_fetch_add(&drain->syncs, 1);
+    client_sync(serving->mount.client, note_synced, drain);
+    while (atomic_load(&drain->syncs))
+        if (!look_again(until_ms))
+            return false;
+    return atomic_load(&drain->sync_code) == ERR_OK && atomic_load(&serving->mount.own_session);
+}
+
+/* --- an attempt --- */
+
+/* No request is read, so the count can only fall. If it equals the later count of the parked calls, all are parked. */
+static bool has_only_parked_calls(struct serving *serving)
+{
+    struct mount *mount = &serving->mount;
+    const struct unanswered unanswered = inflow_unanswered(serving->inflow);
+    struct client_info info;
+    size_t at_files, at_locks;
+    const bool files_are_idle = written_is_idle(files_lock(mount), &at_files);
+    files_unlock(mount);
+    closes_flush(mount->closes);
+    mount_info(mount, &info);
+    return files_are_idle && locks_are_idle(mount->locks, &at_locks) && unanswered.count == at_files + at_locks &&
+           unanswered.are_exportable && !txn_files_run() && info.state == CLIENT_CONNECTED && !info.in_flight;
+}
+
+/* Returns whether the worker is at rest. The client thread then stays so. */
+static bool try_rest(struct serving *serving, uint64_t until_ms)
+{
+    struct mount *mount = &serving->mount;
+    if (!inflow_hold(serving->inflow) || !has_only_parked_calls(serving))
+        return false;
+    if (rest_client(serving, until_ms) && has_only_parked_calls(serving) && handles_settle(mount))
+        return true;
+    atomic_store(&serving->drain.client, CLIENT_THREAD_RUNS);
+    commits_run(mount);
+    return false;
+}
+
+static bool come_to_rest(struct serving *serving, uint64_t until_ms)
+{
+    struct mount *mount = &serving->mount;
+    written_pause(files_lock(mount));
+    files_unlock(mount);
+    while (!try_rest(serving, until_ms))
+        if (locks_expect_restart(mount->locks) || !look_again(until_ms))
+            return false;
+    /* The next worker would take the removal of a dead owner's node for a local call, which needs no event. */
+    return !ghosts_work(mount->ghosts) || !owners_removed_after(mount, atomic_load(&mount->handover->announced));
+}
+
+static void serve_again(struct serving *serving)
+{
+    struct mount *mount = &serving->mount;
+    atomic_store(&serving->drain.client, CLIENT_THREAD_RUNS);
+    files_resume(mount);
+    locks_resume(mount->locks);
+    inflow_resume(serving->inflow);
+    ghosts_resume(mount->ghosts);
+}
+
+static int blame_process(int code, pid_t thread, const char *reason, char *text, size_t text_len)
+{
+    char command[LIMIT_COMMAND_BYTES];
+    const pid_t pid = process_of(thread);
+    if (!pid)
+        return error_say(code, text, text_len, "a process %s", reason);
+    const size_t len = process_command(pid, command);
+    return error_say(code, text, text_len, "process %d (%.*s) %s", pid, (int)len, command, reason);
+}
+
+static int check_exportable(struct mount *mount, char *text, size_t text_len)
+{
+    pid_t pid;
+    if (unnamed_any(mount->locks, &pid))
+        return blame_process(ERR_LOCKED, pid, "locks a file that has no name", text, text_len);
+    if ((pid = owners_unrecorded(mount)))
+        return blame_process(ERR_TOO_MANY, pid, "owns more znodes than can be passed on", text, text_len);
+    if (atomic_load(&mount->handover->named_count) == HANDOVER_NAMED)
+        return error_say(ERR_TOO_MANY, text, text_len,
+                         "the mount has linked more O_TMPFILE files than can be passed on");
+    return ERR_OK;
+}
+
+static bool pause_ghosts(struct ghosts *ghosts, uint64_t until_ms)
+{
+    while (!ghosts_pause(ghosts))
+        if (!look_again(until_ms)) {
+            ghosts_resume(ghosts);
+            return false;
+        }
+    return true;
+}
+
+static int leave_checkpoint(struct serving *serving, char *text, size_t text_len)
+{
+    const int error = export_worker(serving);
+    if (error) {
+        checkpoint_discard(serving->options->checkpoint);
+        return error_say(ERR_IO, text, text_len, "the open files cannot be passed on: %s", strerror(error));
+    }
+    atomic_store(&serving->mount.handover->has_checkpoint, true);
+    return ERR_OK;
+}
+
+/* Returns ERR_BUSY if another attempt may succeed. */
+static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *text, size_t text_len)
+{
+    struct mount *mount = &serving->mount;
+    const uint64_t began_ms = clock_ms();
+    int code = check_exportable(mount, text, text_len);
+    if (code != ERR_OK)
+        return code;
+    if (!reaches_majority(serving, began_ms + MOUNT_DRAIN_MS / 2))
+        return error_say(ERR_NO_QUORUM, text, text_len, "the mount reaches no majority of the replicas");
+    patience_ms += 4 * (clock_ms() - began_ms);
+    if (!pause_ghosts(mount->ghosts, clock_ms() + MOUNT_DRAIN_MS / 10))
+        return error_say(ERR_BUSY, text, text_len, "the mount is behind with the events for other hosts' changes");
+    if (come_to_rest(serving, clock_ms() + patience_ms))
+        code = leave_checkpoint(serving, text, text_len);
+    else
+        code = blame_process(ERR_BUSY, inflow_unanswered(serving->inflow).thread, "has a call that does not end", text,
+                             text_len);
+    if (code != ERR_OK)
+        serve_again(serving);
+    return code;
+}
+
+/* Later attempts are longer, because a large commit or a slow disk takes more than a round trip. */
+int mount_drain(struct mount *mount, char *text, size_t text_len)
+{
+    struct serving *serving = (struct serving *)mount;
+    const uint64_t began_ms = clock_ms();
+    for (;;) {
+        const int code = attempt_drain(serving, ATTEMPT_MS + (clock_ms() - began_ms) / 4, text, text_len);
+        if (code != ERR_BUSY || clock_ms() >= began_ms + MOUNT_DRAIN_MS || atomic_load(&serving->has_left_loop))
+            return code;
+        sleep_us(ATTEMPT_MS * 1000L);
+    }
+}

@@ -1,0 +1,221 @@
+#include "fs/mount/worker/inflow.h"
+
+#include <assert.h>
+#include <poll.h>
+#include <unistd.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "fs/client/ranked_lock.h"
+#include "proto/base/memory.h"
+
+enum {
+    THREADS_MAX = 16,
+    COPIED_BYTES = 4096, /* Of a longer request, only the header is kept. */
+    HELD_LOOK_MS = 1,
+};
+
+enum thread_state { THREAD_WAITS, THREAD_READS, THREAD_HANDLES };
+
+struct inflow_thread {
+    _Atomic pid_t tid;
+    _Atomic enum thread_state state;
+};
+
+struct kernel_request {
+    uint64_t unique;
+    size_t len;                         /* How many bytes are kept. */
+    struct kernel_request *prev, *next; /* Among the imported requests. */
+    UT_hash_handle hh;
+    uint64_t words[];
+};
+
+/* The request follows in the next record. */
+struct carried_request {
+    size_t len;
+};
+
+struct inflow {
+    _Atomic bool is_held;
+    struct inflow_thread threads[THREADS_MAX];
+    _Atomic unsigned thread_count;
+    _Atomic size_t imported_count;
+
+    struct mutex lock; /* It protects the following fields. */
+    /* The first item is no request. It keeps uthash from freeing and allocating its table for each call. */
+    struct kernel_request *unanswered;
+    struct kernel_request *imported;
+};
+
+static const struct fuse_in_header *header_of(const struct kernel_request *request)
+{
+    return (const struct fuse_in_header *)request->words;
+}
+
+struct inflow *inflow_new(void)
+{
+    struct inflow *inflow = mem_new(sizeof *inflow);
+    struct kernel_request *anchor = mem_new(sizeof *anchor);
+    mutex_init(&inflow->lock, RANK_INFLOW);
+    HASH_ADD(hh, inflow->unanswered, unique, sizeof anchor->unique, anchor);
+    return inflow;
+}
+
+void inflow_free(struct inflow *inflow)
+{
+    struct kernel_request *request = inflow->unanswered, *next;
+    HASH_CLEAR(hh, inflow->unanswered);
+    for (; request; request = next) {
+        next = request->hh.next;
+        free(request);
+    }
+    for (request = inflow->imported; request; request = next) {
+        next = request->next;
+        free(request);
+    }
+    mutex_destroy(&inflow->lock);
+    free(inflow);
+}
+
+/* --- the threads --- */
+
+/* libfuse keeps its threads until its loop ends. */
+static void set_thread_state(struct inflow *inflow, enum thread_state state)
+{
+    static _Thread_local struct inflow_thread *self;
+    if (!self) {
+        const unsigned index = atomic_fetch_add(&inflow->thread_count, 1);
+        assert(index < THREADS_MAX);
+        self = &inflow->threads[index];
+        atomic_store(&self->tid, gettid());
+    }
+    atomic_store(&self->state, state);
+}
+
+void inflow_handled(struct inflow *inflow)
+{
+    set_thread_state(inflow, THREAD_WAITS);
+}
+
+/* The state is set before the look at `is_held`, and inflow_hold does the reverse. So one of them sees the other. */
+void inflow_await(struct inflow *inflow)
+{
+    set_thread_state(inflow, THREAD_READS);
+    while (atomic_load(&inflow->is_held)) {
+        set_thread_state(inflow, THREAD_WAITS);
+        while (atomic_load(&inflow->is_held))
+            poll(NULL, 0, HELD_LOOK_MS);
+        set_thread_state(inflow, THREAD_READS);
+    }
+}
+
+bool inflow_hold(struct inflow *inflow)
+{
+    bool have_stopped = true;
+    atomic_store(&inflow->is_held, true);
+    for (size_t i = 0; i < THREADS_MAX; i++) {
+        const enum thread_state state = atomic_load(&inflow->threads[i].state);
+        if (state == THREAD_READS)
+            tgkill(getpid(), atomic_load(&inflow->threads[i].tid), INFLOW_WAKE_SIGNAL);
+        have_stopped &= state == THREAD_WAITS;
+    }
+    return have_stopped;
+}
+
+void inflow_resume(struct inflow *inflow)
+{
+    atomic_store(&inflow->is_held, false);
+}
+
+/* --- the requests --- */
+
+static bool gets_answer(uint32_t opcode)
+{
+    return opcode != FUSE_FORGET && opcode != FUSE_BATCH_FORGET && opcode != FUSE_INTERRUPT &&
+           opcode != FUSE_NOTIFY_REPLY;
+}
+
+void inflow_received(struct inflow *inflow, const struct fuse_in_header *request)
+{
+    set_thread_state(inflow, THREAD_HANDLES);
+    if (!request || !gets_answer(request->opcode))
+        return;
+    const size_t len = request->len <= COPIED_BYTES ? request->len : sizeof *request;
+    struct kernel_request *copy = mem_alloc(sizeof *copy + len);
+    copy->unique = request->unique;
+    copy->len = len;
+    memcpy(copy->words, request, len);
+    mutex_lock(&inflow->lock);
+    HASH_ADD(hh, inflow->unanswered, unique, sizeof copy->unique, copy);
+    mutex_unlock(&inflow->lock);
+}
+
+void inflow_answered(struct inflow *inflow, uint64_t unique)
+{
+    struct kernel_request *request;
+    mutex_lock(&inflow->lock);
+    HASH_FIND(hh, inflow->unanswered, &unique, sizeof unique, request);
+    if (request)
+        HASH_DEL(inflow->unanswered, request);
+    mutex_unlock(&inflow->lock);
+    free(request);
+}
+
+struct unanswered inflow_unanswered(struct inflow *inflow)
+{
+    mutex_lock(&inflow->lock);
+    struct unanswered found = {.are_exportable = !inflow->imported};
+    for (const struct kernel_request *request = inflow->unanswered->hh.next; request; request = request->hh.next) {
+        const struct fuse_in_header *header = header_of(request);
+        found.count++;
+        found.are_exportable &= request->len == header->len;
+        if (!found.thread && header->opcode != FUSE_SETLKW)
+            found.thread = (pid_t)header->pid;
+    }
+    mutex_unlock(&inflow->lock);
+    return found;
+}
+
+void inflow_export(struct inflow *inflow, struct checkpoint *checkpoint)
+{
+    mutex_lock(&inflow->lock);
+    for (const struct kernel_request *request = inflow->unanswered->hh.next; request; request = request->hh.next) {
+        const struct carried_request record = {request->len};
+        checkpoint_put(checkpoint, &record, sizeof record);
+        checkpoint_put(checkpoint, request->words, request->len);
+    }
+    mutex_unlock(&inflow->lock);
+    checkpoint_end_list(checkpoint);
+}
+
+void inflow_import(struct inflow *inflow, struct checkpoint *checkpoint)
+{
+    mutex_lock(&inflow->lock);
+    for (struct carried_request record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        assert(record.len <= COPIED_BYTES);
+        struct kernel_request *request = mem_new(sizeof *request + record.len);
+        request->len = record.len;
+        checkpoint_get(checkpoint, request->words, record.len);
+        DL_APPEND(inflow->imported, request);
+        inflow->imported_count++;
+    }
+    mutex_unlock(&inflow->lock);
+}
+
+size_t inflow_take_imported(struct inflow *inflow, void *at, size_t cap)
+{
+    if (!inflow->imported_count)
+        return 0;
+    mutex_lock(&inflow->lock);
+    struct kernel_request *request = inflow->imported;
+    const size_t len = request ? request->len : 0;
+    if (request) {
+        assert(len <= cap);
+        memcpy(at, request->words, len);
+        DL_DELETE(inflow->imported, request);
+        inflow->imported_count--;
+    }
+    mutex_unlock(&inflow->lock);
+    free(request);
+    return len;
+}

@@ -1,0 +1,56 @@
+/* reload.h - the supervisor's side of a reload.
+ *
+ * The old supervisor stays until the new worker answers. It can therefore always fork a worker of the old program,
+ * even if that program's files are gone.
+ *
+ *   state     what happens                                 next state
+ *   IDLE      a request is accepted                        CHECKS
+ *   CHECKS    the candidate reads the handover's format    DRAINS; IDLE if it fails
+ *             and the options, and contacts a replica
+ *   DRAINS    the worker leaves a checkpoint, and ends     STARTS; IDLE if it refuses or is killed
+ *   STARTS    the candidate starts as the worker           IDLE, in the new supervisor; RETURNS if it fails
+ *   RETURNS   a worker of the old program starts           IDLE
+ *
+ * There is an asker and a deadline in each state but IDLE. There is a candidate exactly in CHECKS and DRAINS. Further
+ * requests wait in the listener's queue. */
+#ifndef PACT_RELOAD_H
+#define PACT_RELOAD_H
+
+#include "fs/pactfs/options.h"
+#include "fs/pactfs/reload_socket.h"
+
+enum reload_state { RELOAD_IDLE, RELOAD_CHECKS, RELOAD_DRAINS, RELOAD_STARTS, RELOAD_RETURNS };
+
+/* A child of the supervisor. */
+struct child {
+    pid_t pid;
+    int control; /* The supervisor's end of their socket. */
+};
+
+struct reload {
+    enum reload_state state;
+    const struct options *options;
+    int listener, asker;
+    struct child candidate;          /* Its pid is 0 if there is none. */
+    int messages;                    /* The pipe that is the candidate's standard error. */
+    struct stat program;             /* The file from which the candidate was started. */
+    uint64_t entered_ms;             /* When the state began, by clock_boot_ms. */
+    char failure[RELOAD_TEXT_BYTES]; /* Why the new worker has failed, or empty. */
+};
+
+/* Returns a descriptor to poll, or -1. *timeout_ms is for poll too. */
+int reload_awaits(const struct reload *reload, int *timeout_ms);
+/* Handles that descriptor and the deadline. `serves` says whether the worker answers and is not about to end. */
+void reload_step(struct reload *reload, struct child worker, bool serves);
+
+/* The worker has said SAY_CANNOT. */
+void reload_refused(struct reload *reload, const char *reason);
+/* The worker has said SAY_ANSWERS. If it is the new one, this process executes the new program. */
+void reload_answered(struct reload *reload, struct child worker);
+/* The worker has ended with this wait status. Returns true if the candidate has taken its place in *worker. */
+bool reload_replace(struct reload *reload, struct child *worker, int status);
+
+/* Reports the success in the new supervisor. */
+void reload_conclude(struct reload *reload, const struct inheritance *inheritance);
+
+#endif

@@ -1,0 +1,168 @@
+#include "fs/pactfs/reload_socket.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sodium.h>
+#include <stddef.h>
+#include <sys/socket.h>
+#include <sys/sysmacros.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "fs/pactfs/options.h"
+#include "proto/base/memory.h"
+#include "proto/os/mountinfo.h"
+#include "proto/os/stderr_line.h"
+
+#define ADDRESS_START "pactfs/%u:%u/"
+
+enum { REQUEST_WAIT_MS = 2000 };
+
+static const char reload_request[] = "reload";
+
+enum socket_end { END_LISTENS, END_CONNECTS };
+
+/* Returns a descriptor that does not block, or -1. */
+static int open_socket(const char *name, enum socket_end end)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    const struct sockaddr *at = (const struct sockaddr *)&address;
+    const size_t name_len = strnlen(name, sizeof address.sun_path - 1);
+    const socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + name_len);
+    memcpy(address.sun_path + 1, name, name_len);
+    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || (end == END_LISTENS ? !bind(fd, at, len) && !listen(fd, SOMAXCONN) : !connect(fd, at, len)))
+        return fd;
+    close(fd);
+    return -1;
+}
+
+static bool peer_is(int fd, uid_t uid)
+{
+    struct ucred peer;
+    return !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}) && peer.uid == uid;
+}
+
+/* --- the supervisor --- */
+
+int reload_socket_listen(dev_t device)
+{
+    char name[64];
+    snprintf(name, sizeof name, ADDRESS_START "%08x%08x", major(device), minor(device), randombytes_random(),
+             randombytes_random());
+    return open_socket(name, END_LISTENS);
+}
+
+void reload_socket_answer(int asker, int status, const char *text)
+{
+    char *answer = mem_format("%d%s", status, text);
+    send(asker, answer, strlen(answer), MSG_NOSIGNAL);
+    free(answer);
+    close(asker);
+}
+
+static bool asks_for_reload(int asker)
+{
+    char request[sizeof reload_request + 1] = "";
+    poll(&(struct pollfd){.fd = asker, .events = POLLIN}, 1, REQUEST_WAIT_MS);
+    return recv(asker, request, sizeof request - 1, 0) > 0 && strcmp(request, reload_request) == 0;
+}
+
+int reload_socket_accept(int listener)
+{
+    const int asker = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (asker < 0)
+        return -1;
+    if (!peer_is(asker, 0) && !peer_is(asker, geteuid()))
+        reload_socket_answer(asker, STATUS_FAILED, "only root and the mount's owner may reload it");
+    else if (!asks_for_reload(asker))
+        reload_socket_answer(asker, STATUS_FAILED, "the mount has got no request that it knows");
+    else
+        return asker;
+    return -1;
+}
+
+/* --- the command --- */
+
+/* Finds the pactfs on top at the path. A trailing slash would make realpath ask the mount, which may not answer. */
+static bool find_pactfs(const char *mountpoint, dev_t *device, uid_t *owner)
+{
+    char *given = mem_text(mountpoint);
+    struct mountinfo table;
+    bool is_pactfs = false;
+    for (size_t len = strlen(given); len > 1 && given[len - 1] == '/';)
+        given[--len] = '\0';
+    char *path = realpath(given, NULL);
+    mountinfo_open(&table, 0);
+    while (mountinfo_next(&table))
+        if (strcmp(table.point, path ? path : given) == 0) {
+            is_pactfs = strcmp(table.type, MOUNT_TYPE) == 0;
+            *device = table.device;
+            *owner = table.owner;
+        }
+    mountinfo_close(&table);
+    free(path);
+    free(given);
+    return is_pactfs;
+}
+
+/* Any user can listen at a similar address, so only the mount's owner counts. Returns -1 if there is no supervisor. */
+static int connect_to_supervisor(dev_t device, uid_t owner)
+{
+    char start[64], line[256];
+    int fd = -1;
+    FILE *sockets = fopen("/proc/net/unix", "re");
+    if (!sockets)
+        return -1;
+    snprintf(start, sizeof start, " @" ADDRESS_START, major(device), minor(device));
+    while (fd < 0 && fgets(line, sizeof line, sockets)) {
+        line[strcspn(line, "\n")] = '\0';
+        const char *name = strstr(line, start);
+        fd = name ? open_socket(name + strlen(" @"), END_CONNECTS) : -1;
+        if (fd >= 0 && !peer_is(fd, owner)) {
+            close(fd);
+            fd = -1;
+        }
+    }
+    fclose(sockets);
+    return fd;
+}
+
+static int report_refusal(const char *mountpoint, int status, const char *reason)
+{
+    stderr_line("pactfs", "cannot reload %s: %s", mountpoint, reason);
+    return status;
+}
+
+/* A supervisor that refuses does not read the request. The kernel then reports ECONNRESET once, before the answer. */
+static int exchange(int fd, const char *mountpoint)
+{
+    char answer[RELOAD_TEXT_BYTES + 2] = "";
+    fcntl(fd, F_SETFL, 0);
+    send(fd, reload_request, strlen(reload_request), MSG_NOSIGNAL);
+    while (recv(fd, answer, sizeof answer - 1, 0) < 0 && (errno == EINTR || errno == ECONNRESET))
+        ;
+    close(fd);
+    if (*answer < '0' || *answer > '9')
+        return report_refusal(mountpoint, STATUS_FAILED, "the mount has ended");
+    return *answer == '0' ? 0 : report_refusal(mountpoint, *answer - '0', answer + 1);
+}
+
+/* The kernel can skip a line of its list while other sockets are closed, so the list is read more than once. */
+int reload_socket_ask(const char *mountpoint)
+{
+    enum { LIST_READS = 3 };
+    dev_t device = 0;
+    uid_t owner = 0;
+    if (!find_pactfs(mountpoint, &device, &owner))
+        return report_refusal(mountpoint, STATUS_USAGE, "no pactfs is mounted there");
+    for (int i = 0; i < LIST_READS; i++) {
+        const int fd = connect_to_supervisor(device, owner);
+        if (fd >= 0)
+            return exchange(fd, mountpoint);
+    }
+    return report_refusal(mountpoint, STATUS_PERMANENT,
+                          "the mount is of release 1.3.0 or earlier, has failed, or runs in another network namespace; "
+                          "restart the mount");
+}
