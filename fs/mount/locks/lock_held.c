@@ -107,7 +107,7 @@ static void give_up_holders(struct locks *locks, struct held_lock *held_lock)
     held_lock->holders = (struct lock_holders){0};
 }
 
-void held_lock_grant(struct locks *locks, struct held_lock *held_lock, struct lock_holders *holders)
+void held_lock_restore(struct locks *locks, struct held_lock *held_lock, struct lock_holders *holders)
 {
     struct handover_handle *left = held_lock->handle->left;
     holders_turn(locks->mount, holders->asker, HOLDS, holders->claim);
@@ -119,6 +119,12 @@ void held_lock_grant(struct locks *locks, struct held_lock *held_lock, struct lo
     if (held_lock->holders.asker)
         left->asker = holders_process(locks->mount, held_lock->holders.asker, &left->asker_identity);
     handle_mark(held_lock->handle, HANDOVER_LOCKED, true);
+}
+
+void held_lock_grant(struct locks *locks, struct held_lock *held_lock, struct lock_holders *holders)
+{
+    const struct handover_handle *left = held_lock->handle->left;
+    held_lock_restore(locks, held_lock, holders);
     /* A database locks one file and reads another, so all descriptors of these processes move on. */
     files_locked(locks->mount, held_lock->handle->mode.opener, true);
     if (held_lock->holders.asker && left->asker != held_lock->handle->mode.opener)

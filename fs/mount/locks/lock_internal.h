@@ -147,6 +147,8 @@ int lock_holders_note(struct locks *locks, const struct handle *handle, const st
 void lock_holders_drop(struct locks *locks, const struct lock_holders *holders);
 void held_lock_grant(struct locks *locks, struct held_lock *held_lock,
                      struct lock_holders *holders); /* Marks the lock as granted, and takes over `holders`. */
+/* Does the same for a lock from before a reload, which moves no reader on. */
+void held_lock_restore(struct locks *locks, struct held_lock *held_lock, struct lock_holders *holders);
 /* Marks the lock as not held, and may free `held_lock`. NULL is allowed. */
 void held_lock_lose(struct locks *locks, struct held_lock *held_lock);
 void held_lock_trim(struct locks *locks, struct held_lock *held_lock); /* frees it if neither granted nor asked for */

@@ -68,6 +68,8 @@ static void restore_lock(struct locks *locks, const struct lock_info *info)
     mutex_lock(&locks->mutex);
     if (info->waiting)
         wait_restore(locks, handle, &op, &holders, info->lock, clock_ms() + UNSERVED_KEEP_MS);
+    else if (atomic_load(&locks->mount->handover->has_checkpoint))
+        held_lock_restore(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
     else
         held_lock_grant(locks, held_lock_get(lock_node_get(locks, info->id), handle, &op), &holders);
     locks_leave(locks);
