@@ -20,8 +20,8 @@ static void postpone(uint64_t *time_ms, uint64_t by_ms)
         *time_ms += by_ms;
 }
 
-/* A writer gets a whole REWRITE_PAUSE_MS, because its next write stands in a queue with all other held calls. */
-static void postpone_buffer(struct pending_version *buffer, uint64_t by_ms, uint64_t now_ms)
+/* A writer may pause longer in this pass, because its next write stands in a queue with all other held calls. */
+static void postpone_buffer(struct pending_version *buffer, uint64_t by_ms)
 {
     buffer->paused_ms += by_ms;
     postpone(&buffer->written_ms, by_ms);
@@ -31,7 +31,8 @@ static void postpone_buffer(struct pending_version *buffer, uint64_t by_ms, uint
         postpone(&bookmark->emptied_ms, by_ms);
         postpone(&bookmark->pass.began_ms, by_ms);
         postpone(&bookmark->pass.truncated_ms, by_ms);
-        postpone(&bookmark->pass.edited_ms, now_ms - bookmark->pass.edited_ms);
+        postpone(&bookmark->pass.edited_ms, by_ms);
+        bookmark->pass.slack_ms += REWRITE_GRACE_MS;
     }
 }
 
@@ -41,7 +42,7 @@ void written_resume(struct written *written, uint64_t now_ms)
     const uint64_t by_ms = now_ms - written->now_ms;
     for (struct pending_version *version = written->versions; version; version = version->all_next)
         if (!pending_is_sealed(version))
-            postpone_buffer(version, by_ms, now_ms);
+            postpone_buffer(version, by_ms);
     for (struct written_timer *timer = written->timers; timer; timer = timer->next)
         timer->due_ms += by_ms;
     for (struct visit *visit = written->visits; visit; visit = visit->next) {

@@ -3,6 +3,7 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/processes/owner.h"
 #include "replica/state/apply/changes.h"
 #include "replica/view/view_read.h"
 
@@ -62,11 +63,23 @@ static void announce_kept(struct backlog *backlog, struct ghosts *ghosts)
     ghosts_begin(ghosts);
 }
 
+/* A difference has no records, and the removal of a dead owner's node is recognised only at its own time. */
+static bool must_hold(const struct backlog *backlog, const struct changes *changes, bool is_difference)
+{
+    return atomic_load(&backlog->is_held) && !is_difference && backlog->records.len < LIMIT_MISSED_BYTES &&
+           !owners_removed(backlog->mount, changes->zxid);
+}
+
 void backlog_announce(struct backlog *backlog, const struct changes *changes, bool is_difference)
 {
     struct ghosts *ghosts = atomic_load(&backlog->mount->ghosts);
     if (!ghosts) {
         if (atomic_load(&backlog->active))
+            keep_changes(backlog, changes);
+        return;
+    }
+    if (must_hold(backlog, changes, is_difference)) {
+        if (changes->count)
             keep_changes(backlog, changes);
         return;
     }

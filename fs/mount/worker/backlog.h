@@ -18,6 +18,8 @@ struct backlog {
     uint64_t announced;
     uint64_t zxid;       /* The zxid of the last changes that the ghosts got. */
     _Atomic bool active; /* `records` has every change since the previous worker's last announcement */
+    /* Any thread may set this, so that busy ghosts get no more work and can pause. client_wake_idle follows its end. */
+    _Atomic bool is_held;
 };
 
 /* Returns the value for client_options.missed_since. Call it before the client is opened. A client that begins with a

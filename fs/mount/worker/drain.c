@@ -23,6 +23,7 @@
 
 enum {
     LOOK_US = 500,
+    GHOSTS_FINISH_MS = 1000,
     ATTEMPT_MS = 50, /* An attempt gets this time, and four round trips. The mount then serves for this time. */
 };
 
@@ -152,6 +153,13 @@ static bool come_to_rest(struct serving *serving, uint64_t until_ms)
     return !ghosts_work(mount->ghosts) || !owners_removed_after(mount, atomic_load(&mount->handover->announced));
 }
 
+static void resume_ghosts(struct serving *serving)
+{
+    atomic_store(&serving->backlog.is_held, false);
+    ghosts_resume(serving->mount.ghosts);
+    client_wake_idle(serving->mount.client);
+}
+
 static void serve_again(struct serving *serving)
 {
     struct mount *mount = &serving->mount;
@@ -159,7 +167,7 @@ static void serve_again(struct serving *serving)
     files_resume(mount);
     locks_resume(mount->locks);
     inflow_resume(serving->inflow);
-    ghosts_resume(mount->ghosts);
+    resume_ghosts(serving);
 }
 
 static int blame_process(int code, pid_t thread, const char *reason, char *text, size_t text_len)
@@ -185,13 +193,17 @@ static int check_exportable(struct mount *mount, char *text, size_t text_len)
     return ERR_OK;
 }
 
-static bool pause_ghosts(struct ghosts *ghosts, uint64_t until_ms)
+/* If other hosts write without pause, the ghosts finish only when the new changes are kept from them. */
+static bool pause_ghosts(struct serving *serving)
 {
-    while (!ghosts_pause(ghosts))
-        if (!look_again(until_ms)) {
-            ghosts_resume(ghosts);
+    const uint64_t began_ms = clock_ms();
+    while (!ghosts_pause(serving->mount.ghosts)) {
+        atomic_store(&serving->backlog.is_held, clock_ms() >= began_ms + GHOSTS_FINISH_MS);
+        if (!look_again(began_ms + MOUNT_DRAIN_MS)) {
+            resume_ghosts(serving);
             return false;
         }
+    }
     return true;
 }
 
@@ -217,7 +229,7 @@ static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *te
     if (!reaches_majority(serving, began_ms + MOUNT_DRAIN_MS / 2))
         return error_say(ERR_NO_QUORUM, text, text_len, "the mount reaches no majority of the replicas");
     patience_ms += 4 * (clock_ms() - began_ms);
-    if (!pause_ghosts(mount->ghosts, clock_ms() + MOUNT_DRAIN_MS / 10))
+    if (!pause_ghosts(serving))
         return error_say(ERR_BUSY, text, text_len, "the mount is behind with the events for other hosts' changes");
     if (come_to_rest(serving, clock_ms() + patience_ms))
         code = leave_checkpoint(serving, text, text_len);
