@@ -2,11 +2,21 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/cache/inode_internal.h"
+#include "proto/base/memory.h"
+#include "proto/os/clock.h"
 
-/* With exact counts, a FORGET leaves no doubt, so reloads do not pile up inodes. */
+/* With exact counts, a FORGET leaves no doubt, so reloads do not pile up inodes. The other fields serve the calls
+ * that are between two requests (inode_path.h). The name follows if `found_in` is set, and then the finders. */
 struct carried_lookups {
     uint64_t id, lookups, doubted_ms;
+    uint64_t found_in, moved_zxid;
+    pid_t aliased_by;
     bool seen, inherited;
+};
+
+struct carried_finder {
+    pid_t tid;
+    uint64_t remaining_ms;
 };
 
 struct carried_inode {
@@ -37,12 +47,32 @@ static bool export_open_inode(void *arg, const struct handover_handle *handle)
     return false;
 }
 
+static void export_finders(const struct inode *inode, struct checkpoint *checkpoint)
+{
+    for (const struct finder *finder = inode->finders; finder; finder = finder->next) {
+        const uint64_t now_ms = clock_ms();
+        const struct carried_finder record = {finder->tid, finder->until_ms - now_ms};
+        if (finder->until_ms > now_ms)
+            checkpoint_put(checkpoint, &record, sizeof record);
+    }
+    checkpoint_end_list(checkpoint);
+}
+
 static void export_lookups(const struct inodes *inodes, struct checkpoint *checkpoint)
 {
     for (const struct inode *inode = inodes->table; inode; inode = inode->hh.next) {
-        const struct carried_lookups record = {inode->id, inode->lookups, inode->doubted_ms, inode->seen,
-                                               inode->inherited};
+        const struct carried_lookups record = {.id = inode->id,
+                                               .lookups = inode->lookups,
+                                               .doubted_ms = inode->doubted_ms,
+                                               .found_in = inode->found_in,
+                                               .moved_zxid = inode->moved_zxid,
+                                               .aliased_by = inode->aliased_by,
+                                               .seen = inode->seen,
+                                               .inherited = inode->inherited};
         checkpoint_put(checkpoint, &record, sizeof record);
+        if (inode->found_in)
+            checkpoint_put(checkpoint, inode->found_as, strlen(inode->found_as));
+        export_finders(inode, checkpoint);
     }
     checkpoint_end_list(checkpoint);
 }
@@ -61,6 +91,14 @@ void inodes_export(struct mount *mount, struct checkpoint *checkpoint)
     checkpoint_end_list(checkpoint);
 }
 
+static void import_finders(struct inode *inode, struct checkpoint *checkpoint)
+{
+    for (struct carried_finder record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        const struct finder finder = {record.tid, clock_ms() + record.remaining_ms, inode->finders};
+        inode->finders = mem_copy(&finder, sizeof finder);
+    }
+}
+
 static void import_lookups(struct inodes *inodes, struct checkpoint *checkpoint)
 {
     for (struct carried_lookups record; checkpoint_next(checkpoint, &record, sizeof record);) {
@@ -71,6 +109,12 @@ static void import_lookups(struct inodes *inodes, struct checkpoint *checkpoint)
         inode->doubted_ms = record.doubted_ms;
         inode->seen = record.seen;
         inode->inherited = record.inherited;
+        inode->found_in = record.found_in;
+        inode->moved_zxid = record.moved_zxid;
+        inode->aliased_by = record.aliased_by;
+        if (record.found_in)
+            inode->found_as = checkpoint_get_copy(checkpoint, NULL);
+        import_finders(inode, checkpoint);
     }
 }
 

@@ -1,11 +1,11 @@
-/* inode_carry.h - carries the lookup counts and the last states of inodes (inode_last.h) across a reload. */
+/* inode_carry.h - carries the lookups and the last states of inodes (inode_last.h) across a reload. */
 #ifndef PACT_INODE_CARRY_H
 #define PACT_INODE_CARRY_H
 
 #include "fs/mount/base/checkpoint.h"
 #include "fs/mount/base/mount.h"
 
-/* Exports all counts, but only the states that the view lacks and those of open files, which another host may remove
+/* Exports all lookups, but only the states that the view lacks and those of open files, which another host may remove
  * meanwhile. */
 void inodes_export(struct mount *mount, struct checkpoint *checkpoint);
 /* inodes_follow_all must follow. */

@@ -20,7 +20,7 @@ struct move {
     uint64_t id, ms;
 };
 
-struct links {
+struct carried_links {
     pid_t tid;
     uint64_t ids[TRAIL_LINKS];
     size_t count; /* How many were read in all. The newest overwrite the oldest in `ids`. */
@@ -29,10 +29,10 @@ struct links {
 
 struct routes {
     /* The gate of cache.h guards these two. */
-    struct move moves[MOVES]; /* Indexed by id % MOVES. */
-    uint64_t replaced_ms;     /* when the tree was last replaced, which may have moved anything */
-    struct mutex lock;        /* Protects `links`. */
-    struct links links[THREADS];
+    struct move moves[MOVES];     /* Indexed by id % MOVES. */
+    _Atomic uint64_t replaced_ms; /* when the tree was last replaced, which may have moved anything */
+    struct mutex lock;            /* Protects `links`. */
+    struct carried_links links[THREADS];
 };
 
 /* --- paths --- */
@@ -117,11 +117,11 @@ static bool is_recent(uint64_t then_ms, uint64_t now_ms)
 
 void routes_note_link(struct routes *routes, pid_t tid, uint64_t id)
 {
-    struct links *links = &routes->links[(unsigned)tid % THREADS];
+    struct carried_links *links = &routes->links[(unsigned)tid % THREADS];
     const uint64_t now_ms = clock_ms();
     mutex_lock(&routes->lock);
     if (links->tid != tid || !is_recent(links->read_ms, now_ms))
-        *links = (struct links){.tid = tid};
+        *links = (struct carried_links){.tid = tid};
     links->ids[links->count++ % TRAIL_LINKS] = id;
     links->read_ms = now_ms;
     mutex_unlock(&routes->lock);
@@ -129,7 +129,7 @@ void routes_note_link(struct routes *routes, pid_t tid, uint64_t id)
 
 void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail)
 {
-    struct links *links = &routes->links[(unsigned)tid % THREADS];
+    struct carried_links *links = &routes->links[(unsigned)tid % THREADS];
     *trail = (struct trail){.began_ms = clock_ms()};
     mutex_lock(&routes->lock);
     if (links->tid == tid && is_recent(links->read_ms, trail->began_ms)) {
@@ -188,4 +188,29 @@ void routes_changed(struct mount *mount, const struct changes *changes)
             routes->moves[change->id % MOVES] = (struct move){change->id, clock_ms()};
         origins_changed(mount, changes, change);
     }
+}
+
+/* --- a reload --- */
+
+void routes_export(const struct routes *routes, struct checkpoint *checkpoint)
+{
+    for (size_t i = 0; i < THREADS; i++)
+        if (routes->links[i].count)
+            checkpoint_put(checkpoint, &routes->links[i], sizeof *routes->links);
+    checkpoint_end_list(checkpoint);
+}
+
+void routes_import(struct routes *routes, struct checkpoint *checkpoint)
+{
+    for (struct carried_links links; checkpoint_next(checkpoint, &links, sizeof links);)
+        routes->links[(unsigned)links.tid % THREADS] = links;
+}
+
+void routes_resume(struct routes *routes)
+{
+    const uint64_t now_ms = routes->replaced_ms = clock_ms();
+    mutex_lock(&routes->lock);
+    for (size_t i = 0; i < THREADS; i++)
+        routes->links[i].read_ms = now_ms;
+    mutex_unlock(&routes->lock);
 }

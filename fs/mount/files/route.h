@@ -9,6 +9,7 @@
 
 #include <sys/types.h>
 
+#include "fs/mount/base/checkpoint.h"
 #include "fs/mount/base/mount.h"
 
 struct route {
@@ -53,5 +54,11 @@ bool routes_have_moved(struct mount *mount, const struct trail *trail);
 
 /* Follows the changes of an entry, or a new tree if `changes` is NULL. The client thread calls it inside the gate. */
 void routes_changed(struct mount *mount, const struct changes *changes);
+
+/* These two carry the symlinks that threads have read across a reload. No handler may run meanwhile. */
+void routes_export(const struct routes *routes, struct checkpoint *checkpoint);
+void routes_import(struct routes *routes, struct checkpoint *checkpoint);
+/* Tells that requests were held back. Their paths may be older than any move that counts as recent. */
+void routes_resume(struct routes *routes);
 
 #endif
