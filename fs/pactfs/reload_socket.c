@@ -129,7 +129,7 @@ static int connect_to_supervisor(dev_t device, uid_t owner)
     return fd;
 }
 
-static int report_refusal(const char *mountpoint, int status, const char *reason)
+static int say_not_reloaded(const char *mountpoint, int status, const char *reason)
 {
     stderr_line("pactfs", "cannot reload %s: %s", mountpoint, reason);
     return status;
@@ -145,8 +145,8 @@ static int exchange(int fd, const char *mountpoint)
         ;
     close(fd);
     if (*answer < '0' || *answer > '9')
-        return report_refusal(mountpoint, STATUS_FAILED, "the mount has ended");
-    return *answer == '0' ? 0 : report_refusal(mountpoint, *answer - '0', answer + 1);
+        return say_not_reloaded(mountpoint, STATUS_FAILED, "the mount has ended");
+    return *answer == '0' ? 0 : say_not_reloaded(mountpoint, *answer - '0', answer + 1);
 }
 
 /* The kernel can skip a line of its list while other sockets are closed, so the list is read more than once. */
@@ -156,13 +156,14 @@ int reload_socket_ask(const char *mountpoint)
     dev_t device = 0;
     uid_t owner = 0;
     if (!find_pactfs(mountpoint, &device, &owner))
-        return report_refusal(mountpoint, STATUS_USAGE, "no pactfs is mounted there");
+        return say_not_reloaded(mountpoint, STATUS_USAGE, "no pactfs is mounted there");
     for (int i = 0; i < LIST_READS; i++) {
         const int fd = connect_to_supervisor(device, owner);
         if (fd >= 0)
             return exchange(fd, mountpoint);
     }
-    return report_refusal(mountpoint, STATUS_PERMANENT,
-                          "the mount is of release 1.3.0 or earlier, has failed, or runs in another network namespace; "
-                          "restart the mount");
+    return say_not_reloaded(
+        mountpoint, STATUS_PERMANENT,
+        "the mount is of release 1.3.0 or earlier, has failed, or runs in another network namespace; "
+        "restart the mount");
 }

@@ -18,7 +18,9 @@ KEYWORDS = {'structure_type': 'struct', 'union_type': 'union', 'enumeration_type
 
 
 def output_of(*command):
-    return subprocess.run(command, cwd=ROOT, env=os.environ | {'LC_ALL': 'C'}, check=True, stdout=subprocess.PIPE, text=True).stdout
+    done = subprocess.run(command, cwd=ROOT, env=os.environ | {'LC_ALL': 'C'}, check=False, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
 
 
 def read_entries(paths):

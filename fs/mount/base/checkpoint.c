@@ -82,7 +82,7 @@ void checkpoint_put(struct checkpoint *checkpoint, const void *at, size_t len)
         checkpoint->error = errno;
 }
 
-static void read_exactly(struct checkpoint *checkpoint, void *to, size_t len)
+static void get_record_bytes(struct checkpoint *checkpoint, void *to, size_t len)
 {
     const size_t got = fread(to, 1, len, checkpoint->file);
     assert(got == len);
@@ -91,7 +91,7 @@ static void read_exactly(struct checkpoint *checkpoint, void *to, size_t len)
 static size_t read_length(struct checkpoint *checkpoint)
 {
     uint64_t len;
-    read_exactly(checkpoint, &len, sizeof len);
+    get_record_bytes(checkpoint, &len, sizeof len);
     assert(len <= LIMIT_CHECKPOINT_BYTES);
     return (size_t)len;
 }
@@ -105,7 +105,7 @@ bool checkpoint_next(struct checkpoint *checkpoint, void *to, size_t len)
 {
     const size_t found = read_length(checkpoint);
     assert(found == len || !found);
-    read_exactly(checkpoint, to, found);
+    get_record_bytes(checkpoint, to, found);
     return found == len;
 }
 
@@ -119,7 +119,7 @@ void *checkpoint_get_copy(struct checkpoint *checkpoint, size_t *len)
 {
     const size_t found = read_length(checkpoint);
     char *copy = mem_alloc(found + 1);
-    read_exactly(checkpoint, copy, found);
+    get_record_bytes(checkpoint, copy, found);
     copy[found] = '\0';
     if (len)
         *len = found;
@@ -149,7 +149,7 @@ void checkpoint_put_data(struct checkpoint *checkpoint, struct data *data)
     free(bytes);
 }
 
-static struct data *read_content(struct checkpoint *checkpoint, const struct carried_data *record)
+static struct data *get_new_content(struct checkpoint *checkpoint, const struct carried_data *record)
 {
     size_t len;
     if (record->is_absent)
@@ -170,7 +170,7 @@ struct data *checkpoint_get_data(struct checkpoint *checkpoint)
     HASH_FIND(hh, checkpoint->contents, &record.number, sizeof record.number, content);
     if (!content) {
         content = mem_new(sizeof *content);
-        content->data = read_content(checkpoint, &record);
+        content->data = get_new_content(checkpoint, &record);
         content->number = record.number;
         HASH_ADD(hh, checkpoint->contents, number, sizeof content->number, content);
     }

@@ -11,6 +11,7 @@
 #include "fs/mount/events/ghost_pause.h"
 #include "fs/mount/files/closes.h"
 #include "fs/mount/files/handle_carry.h"
+#include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/txn/txn_file.h"
@@ -33,7 +34,7 @@ static void sleep_us(long us)
 }
 
 /* Sleeps for a moment. Returns false if the time is up. */
-static bool look_again(uint64_t until_ms)
+static bool doze_before(uint64_t until_ms)
 {
     sleep_us(LOOK_US);
     return clock_ms() < until_ms;
@@ -54,6 +55,7 @@ static int export_worker(struct serving *serving)
     txn_files_export(checkpoint);
     templates_export(mount->templates, checkpoint);
     backups_export(mount->backups, checkpoint);
+    routes_export(mount->routes, checkpoint);
     inflow_export(serving->inflow, checkpoint);
     ghosts_export(mount->ghosts, checkpoint);
     return checkpoint_close(checkpoint);
@@ -69,6 +71,7 @@ void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool sessi
     txn_files_import(checkpoint);
     templates_import(mount->templates, checkpoint);
     backups_import(mount->backups, checkpoint);
+    routes_import(mount->routes, checkpoint);
     inflow_import(((struct serving *)mount)->inflow, checkpoint);
 }
 
@@ -87,7 +90,7 @@ static bool rest_client(struct serving *serving, uint64_t until_ms)
     atomic_store(&serving->drain.client, CLIENT_THREAD_ASKED);
     client_wake_idle(serving->mount.client);
     while (atomic_load(&serving->drain.client) != CLIENT_THREAD_RESTS)
-        if (!look_again(until_ms))
+        if (!doze_before(until_ms))
             return false;
     return true;
 }
@@ -106,7 +109,7 @@ static bool reaches_majority(struct serving *serving, uint64_t until_ms)
     atomic_fetch_add(&drain->syncs, 1);
     client_sync(serving->mount.client, note_synced, drain);
     while (atomic_load(&drain->syncs))
-        if (!look_again(until_ms))
+        if (!doze_before(until_ms))
             return false;
     return atomic_load(&drain->sync_code) == ERR_OK && atomic_load(&serving->mount.own_session);
 }
@@ -147,7 +150,7 @@ static bool come_to_rest(struct serving *serving, uint64_t until_ms)
     written_pause(files_lock(mount));
     files_unlock(mount);
     while (!try_rest(serving, until_ms))
-        if (locks_expect_restart(mount->locks) || !look_again(until_ms))
+        if (locks_expect_restart(mount->locks) || !doze_before(until_ms))
             return false;
     /* The next worker would take the removal of a dead owner's node for a local call, which needs no event. */
     return !ghosts_work(mount->ghosts) || !owners_removed_after(mount, atomic_load(&mount->handover->announced));
@@ -160,12 +163,13 @@ static void resume_ghosts(struct serving *serving)
     client_wake_idle(serving->mount.client);
 }
 
-static void serve_again(struct serving *serving)
+void drain_resume(struct mount *mount)
 {
-    struct mount *mount = &serving->mount;
+    struct serving *serving = (struct serving *)mount;
     atomic_store(&serving->drain.client, CLIENT_THREAD_RUNS);
     files_resume(mount);
     locks_resume(mount->locks);
+    routes_resume(mount->routes);
     inflow_resume(serving->inflow);
     resume_ghosts(serving);
 }
@@ -199,7 +203,7 @@ static bool pause_ghosts(struct serving *serving)
     const uint64_t began_ms = clock_ms();
     while (!ghosts_pause(serving->mount.ghosts)) {
         atomic_store(&serving->backlog.is_held, clock_ms() >= began_ms + GHOSTS_FINISH_MS);
-        if (!look_again(began_ms + MOUNT_DRAIN_MS)) {
+        if (!doze_before(began_ms + MOUNT_DRAIN_MS)) {
             resume_ghosts(serving);
             return false;
         }
@@ -237,7 +241,7 @@ static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *te
         code = blame_process(ERR_BUSY, inflow_unanswered(serving->inflow).thread, "has a call that does not end", text,
                              text_len);
     if (code != ERR_OK)
-        serve_again(serving);
+        drain_resume(mount);
     return code;
 }
 

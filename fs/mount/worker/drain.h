@@ -23,5 +23,7 @@ void drain_client_idle(struct drain *drain);
 
 /* Imports all of the checkpoint except its end, which is for ghosts_import. */
 void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives);
+/* Lets a mount at rest serve: in the next worker, or in the same one after an attempt that has failed. */
+void drain_resume(struct mount *mount);
 
 #endif

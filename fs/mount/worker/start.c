@@ -257,11 +257,21 @@ static void continue_calls(struct serving *serving)
 {
     struct mount *mount = &serving->mount;
     cache_start(mount->cache);
+    if (serving->checkpoint) {
+        (void)inflow_hold(serving->inflow);
+        return;
+    }
     locks_resume(mount->locks);
-    if (atomic_exchange(&mount->handover->has_checkpoint, false))
-        files_resume(mount);
-    else
-        resume_resend(mount);
+    resume_resend(mount);
+}
+
+/* Up to here no call has been served, so the previous program could still use the same checkpoint. */
+static void consume_checkpoint(struct serving *serving)
+{
+    struct mount *mount = &serving->mount;
+    ghosts_import(mount->ghosts, serving->checkpoint);
+    atomic_store(&mount->handover->has_checkpoint, false);
+    drain_resume(mount);
 }
 
 static int start_loop(struct serving *serving, char *text, size_t text_len)
@@ -293,7 +303,7 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     else
         atomic_store(&mount->ghosts, ghosts);
     if (code == ERR_OK && serving->checkpoint)
-        ghosts_import(ghosts, serving->checkpoint);
+        consume_checkpoint(serving);
     client_wake_idle(mount->client); /* The idle callback announces the backlog. */
     return code;
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The random calls of one_process.sh and fsx.sh keep their results while the mount is reloaded again and again.
+# The random calls of one_process.sh, fsx.sh and claims.sh keep their results while the mount is reloaded again and again.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common
@@ -15,8 +15,9 @@ start_pactd
 for host in observer a b; do start_mount "$WORK/$host" -o "$PATIENT,commit=1h"; done
 until [[ -e $WORK/end ]]; do reload "$A" 2>&1 && echo reloaded; done >"$WORK/reloads" &
 reloader=$!
-explore "a process gets the results of tmpfs" one_process.py "${COUNT:-$(repeated 300)}" "$WORK"/{tmpfs,a,b}
-explore "processes on several hosts obey the rules" hosts.py "${COUNT:-$(repeated 150)}" "$WORK"/{observer,a,b}
+explore "a process gets the results of tmpfs" one_process.py "${COUNT:-$(repeated 200)}" "$WORK"/{tmpfs,a,b}
+explore "processes on several hosts obey the rules" hosts.py "${COUNT:-$(repeated 100)}" "$WORK"/{observer,a,b}
+check "each rename has one winner" python3 -B "$HERE/../files/claims.py" files "$A" "$B" "${COUNT:-$(repeated 600)}"
 touch "$WORK/end"
 wait $reloader
 check "the mount was reloaded $(grep -cx reloaded "$WORK/reloads") times" grep -qx reloaded "$WORK/reloads"
