@@ -13,6 +13,7 @@ set(mount_default
     setup_hosts setup_leave grants members                                   # hosts, keys and members
     backup export setup_restore_command at authors apply                     # backups and history
     subscriptions keep cache_file versions_reads                             # what a mount keeps
+    reload                                                                   # upgrades
     large_writes tree_limit                                                  # limits
     metrics mount_metrics pactctl_paths pactctl_quotes pactctl_watch         # monitoring and pactctl
     zookeeper zookeeper_tls zookeeper_sasl)
@@ -23,7 +24,7 @@ set(mount_fast posix fsx one_process closing writeback written_files truncations
                ghost_kinds close_events members versions_reads grants zookeeper)
 
 # Together these use most of what the programs can do, so they run under the sanitizers. The others do so with --soak.
-set(mount_essential at backup borders crowd missed missed_by_name borders_by_name export fsx fsx_tree subscriptions links locks
+set(mount_essential at backup borders crowd missed missed_by_name borders_by_name export fsx fsx_tree subscriptions links locks reload
                     members metrics one_process open_files posix processes restore session versions_reads versions_rights versions_sync
                     grace txn txn_lifetimes busy_writers zookeeper apply traffic lost_writes status_files outage_calls
                     apply_others backup_rotation plain_twins sessions_end reloads)

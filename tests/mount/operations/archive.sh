@@ -63,10 +63,11 @@ check "the replica's user has the data directory, and can run the program" old '
     test "$(stat -c "%U %a" /var/lib/pactfs)" = "pactfs 700"
     setpriv --reuid pactfs sh -c "cat /etc/pactfs/pactd.conf && /usr/local/bin/pactd --version"'
 files >"$WORK/installed"
-check "an upgrade keeps the configuration, and a running mount" old '
+check "an upgrade keeps the configuration, and a running mount is reloaded" old '
     echo "id = 7" >>/etc/pactfs/pactd.conf
     /usr/local/bin/pactfs embedded:/tmp/embedded /mnt
     mkdir lib/pactfs/former; touch lib/pactfs/former/library; ./install; rm -r lib/pactfs/former; ./install
+    /usr/local/bin/pactfs --reload /mnt; /usr/local/bin/pactfs --reload /mnt
     grep -x "id = 7" /etc/pactfs/pactd.conf; mkdir /mnt/upgraded'
 check "an upgrade removes the files of the former version" diff "$WORK/installed" <(files)
 check "a second installation may not take the units" refused 'another installation' './install --prefix /opt/second'
