@@ -18,6 +18,7 @@ configuration, leader election, locks and queues, as files and directories.
 
 %post
 /usr/lib/pactfs/prepare-host
+[ "$1" = 1 ] || echo "Restart a running replica, and upgrade a running mount with: pactfs --reload MOUNTPOINT"
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then

@@ -34,6 +34,7 @@ for h in 1 2 3; do
     upgrade $h pactfs.deb
 done
 for h in 1 2 3; do follow $h upgrade.md 'restart pactfs@'; done
+follow 1 upgrade.md 'reload pactfs@'
 upgrade 1 old.deb
 check "the pin has allowed the rollback" status_has 1 'version 1.2.0, state version 15'
 upgrade 1 pactfs.deb
