@@ -76,8 +76,8 @@ has_survived() { # lock | all
     flock -n "$B/lock" true && return 1
     echo >&3
     exec 3>&-
-    wait $waiter || return
-    if [[ $1 == all ]]; then wait $holder && holds_text "$B/file" ab; else ! wait $holder; fi
+    wait "$waiter" || return
+    if [[ $1 == all ]]; then wait "$holder" && holds_text "$B/file" ab; else ! wait "$holder"; fi
 }
 for kill in {check,drain,start,exec}:{ASKER,CANDIDATE} {check,drain}:OLD; do
     victim=${kill#*:} kept=all
