@@ -59,7 +59,7 @@ for name in "${!loads[@]}"; do check "$name has seen no error" wait "${loads[$na
 mapfile -t after < <(usage)
 echo "# descriptors and KiB: ${before[*]} before, ${after[*]} after"
 check "descriptors do not grow" test "${after[0]}" -le "${before[0]}"
-[[ ${PACT_SANITIZED:-} ]] || check "memory does not grow" test "${after[1]}" -le $((before[1] + 4096))
+[[ ${PACT_SANITIZED:-} ]] || check "memory grows only with the tree" test "${after[1]}" -le $((before[1] + 4096 + $(<"$WORK/sequencer")))
 
 sync "$A" "$B"
 check "the database has each row" test "$(sqlite3 "$B/db" 'pragma integrity_check; select count(*) from t')" = $'ok\n'"$(<"$WORK/database")"
