@@ -1,0 +1,134 @@
+#include "fs/mount/cache/inode_carry.h"
+
+#include "fs/mount/base/handover.h"
+#include "fs/mount/cache/inode_internal.h"
+#include "proto/base/memory.h"
+#include "proto/os/clock.h"
+
+/* With exact counts, a FORGET leaves no doubt, so reloads do not pile up inodes. The other fields serve the calls
+ * that are between two requests (inode_path.h). The name follows if `found_in` is set, and then the finders. */
+struct carried_lookups {
+    uint64_t id, lookups, doubted_ms;
+    uint64_t found_in, moved_zxid;
+    pid_t aliased_by;
+    bool seen, inherited;
+};
+
+struct carried_finder {
+    pid_t tid;
+    uint64_t remaining_ms;
+};
+
+struct carried_inode {
+    uint64_t id;
+    struct node_stat stat;
+    bool has_data;
+};
+
+struct inode_export {
+    struct inodes *inodes;
+    struct checkpoint *checkpoint;
+};
+
+static void export_inode(const struct inode *inode, struct checkpoint *checkpoint)
+{
+    if (!inode || !inode->seen || !inode->last.stat.id)
+        return;
+    const struct carried_inode record = {inode->id, inode->last.stat, inode->last.has_data};
+    checkpoint_put(checkpoint, &record, sizeof record);
+    checkpoint_put_data(checkpoint, inode->last.data);
+    checkpoint_put_xattrs(checkpoint, &inode->last.xattrs);
+}
+
+static bool export_open_inode(void *arg, const struct handover_handle *handle)
+{
+    const struct inode_export *job = arg;
+    export_inode(inode_find(job->inodes, handle->ino), job->checkpoint);
+    return false;
+}
+
+static void export_finders(const struct inode *inode, struct checkpoint *checkpoint)
+{
+    for (const struct finder *finder = inode->finders; finder; finder = finder->next) {
+        const uint64_t now_ms = clock_ms();
+        const struct carried_finder record = {finder->tid, finder->until_ms - now_ms};
+        if (finder->until_ms > now_ms)
+            checkpoint_put(checkpoint, &record, sizeof record);
+    }
+    checkpoint_end_list(checkpoint);
+}
+
+static void export_lookups(const struct inodes *inodes, struct checkpoint *checkpoint)
+{
+    for (const struct inode *inode = inodes->table; inode; inode = inode->hh.next) {
+        const struct carried_lookups record = {.id = inode->id,
+                                               .lookups = inode->lookups,
+                                               .doubted_ms = inode->doubted_ms,
+                                               .found_in = inode->found_in,
+                                               .moved_zxid = inode->moved_zxid,
+                                               .aliased_by = inode->aliased_by,
+                                               .seen = inode->seen,
+                                               .inherited = inode->inherited};
+        checkpoint_put(checkpoint, &record, sizeof record);
+        if (inode->found_in)
+            checkpoint_put(checkpoint, inode->found_as, strlen(inode->found_as));
+        export_finders(inode, checkpoint);
+    }
+    checkpoint_end_list(checkpoint);
+}
+
+void inodes_export(struct mount *mount, struct checkpoint *checkpoint)
+{
+    const struct state *state = client_lock(mount->client);
+    mutex_lock(&mount->inodes->lock);
+    export_lookups(mount->inodes, checkpoint);
+    for (const struct inode *inode = mount->inodes->table; inode; inode = inode->hh.next)
+        if (!state_node(state, inode->id))
+            export_inode(inode, checkpoint);
+    handover_each_handle(mount->handover, export_open_inode, &(struct inode_export){mount->inodes, checkpoint});
+    mutex_unlock(&mount->inodes->lock);
+    client_unlock(mount->client);
+    checkpoint_end_list(checkpoint);
+}
+
+static void import_finders(struct inode *inode, struct checkpoint *checkpoint)
+{
+    for (struct carried_finder record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        const struct finder finder = {record.tid, clock_ms() + record.remaining_ms, inode->finders};
+        inode->finders = mem_copy(&finder, sizeof finder);
+    }
+}
+
+static void import_lookups(struct inodes *inodes, struct checkpoint *checkpoint)
+{
+    for (struct carried_lookups record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        struct inode *inode = inode_find_or_add(inodes, record.id);
+        inodes->doubts -= inode->doubted_ms != 0;
+        inodes->doubts += record.doubted_ms != 0;
+        inode->lookups = record.lookups;
+        inode->doubted_ms = record.doubted_ms;
+        inode->seen = record.seen;
+        inode->inherited = record.inherited;
+        inode->found_in = record.found_in;
+        inode->moved_zxid = record.moved_zxid;
+        inode->aliased_by = record.aliased_by;
+        if (record.found_in)
+            inode->found_as = checkpoint_get_copy(checkpoint, NULL);
+        import_finders(inode, checkpoint);
+    }
+}
+
+void inodes_import(struct inodes *inodes, struct checkpoint *checkpoint)
+{
+    mutex_lock(&inodes->lock);
+    import_lookups(inodes, checkpoint);
+    for (struct carried_inode record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        struct inode *inode = inode_find_or_add(inodes, record.id);
+        inode_free_last(inodes, inode);
+        inode->last.stat = record.stat;
+        inode->last.has_data = record.has_data;
+        inode->last.data = data_ref(checkpoint_get_data(checkpoint));
+        inode->last.xattrs = checkpoint_get_xattrs(checkpoint);
+    }
+    mutex_unlock(&inodes->lock);
+}
