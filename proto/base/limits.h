@@ -303,7 +303,8 @@
 #define REWRITE_WAIT_MS       1000u /* other processes wait this long for a rewrite, from its truncation or first write */
 #define QUEUE_WAIT_MS         3000u  /* and this long for all rewrites and commits together */
 #define REWRITE_GRACE_MS      100u   /* an announcement waits this long for a rewrite, and O_TRUNC for a silent log */
-#define REWRITE_PAUSE_MS      20u    /* a descriptor that stays open has finished its rewrite after this pause */
+#define REWRITE_PAUSE_MS      150u   /* this pause ends a rewrite; a CPU quota stops a writer for up to 100 ms */
+#define GRACE_PAUSE_MS        20u    /* an announcement stops waiting for a rewrite after this pause */
 #define END_OF_FILE_MS        1000u  /* a reader that has been at the end of an old version for this long moves on */
 #define CLOSE_HELD_MS         250u   /* a close that follows another of its file waits this long for the next write */
 #define UNBORN_WAIT_MS        100u   /* calls that depend on a closed file wait this long for its RELEASE */

@@ -71,7 +71,7 @@ static void the_timer_waits_for_a_pause(void **unused)
     world_pass(10, true);
     put_at(fd, 2, "22");
     cut_to(fd, 4);
-    assert_commit_after(20, "2222");
+    assert_commit_after(150, "2222");
 }
 
 static void a_start_commits_a_rewrite_that_is_due(void **unused)
@@ -143,7 +143,7 @@ static void a_slow_writer_gets_a_longer_pause(void **unused)
     put_at(fd, 0, "1");
     cut_to(fd, 0);
     put_at(fd, 0, "2");
-    assert_wait_of(VISIT_LOOKS, 20 + 2 * 60);
+    assert_wait_of(VISIT_LOOKS, 150 + 2 * 60);
 }
 
 static void a_header_belongs_to_its_data(void **unused)
@@ -178,7 +178,7 @@ static void a_new_worker_knows_that_the_descriptor_stays_open(void **unused)
     open_daemon();
     world_replace_worker();
     put_at(world.fds[PARENT].descriptor, 0, "1");
-    assert_wait_of(VISIT_SCANS, 20);
+    assert_wait_of(VISIT_SCANS, 150);
 }
 
 static void only_a_truncation_passes_a_silent_stream(void **unused)

@@ -84,14 +84,14 @@ void pass_follow(struct written *written, struct descriptor *writer, struct edit
 
 /* --- ends --- */
 
-/* Returns when the writers' passes count as finished, if each gets `limit_ms` from its start. Returns 0 if no writer is
- * in a pass. */
-static uint64_t finished_ms(const struct pending_version *buffer, uint64_t limit_ms)
+/* Returns when the writers' passes count as finished, if each gets `limit_ms` from its start and `pause_ms` from its
+ * last edit. Returns 0 if no writer is in a pass. */
+static uint64_t finished_ms(const struct pending_version *buffer, uint64_t limit_ms, uint64_t pause_ms)
 {
     uint64_t latest_ms = 0;
     for (size_t i = 0; i < buffer->writer_count; i++) {
         const struct pass *pass = &buffer->writers[i]->bookmark->pass;
-        const uint64_t paused_ms = has_written(pass) ? pass->edited_ms + REWRITE_PAUSE_MS + pass->slack_ms : UINT64_MAX;
+        const uint64_t paused_ms = has_written(pass) ? pass->edited_ms + pause_ms + pass->slack_ms : UINT64_MAX;
         if (pass->state != PASS_NONE)
             latest_ms = number_max(latest_ms, number_min(pass->began_ms + limit_ms, paused_ms));
     }
@@ -107,9 +107,11 @@ uint64_t pass_readable_ms(const struct pending_version *buffer)
         const struct bookmark *bookmark = buffer->writers[i]->bookmark;
         expects_close |= !bookmark->has_committed && (buffer->emptied_ms || !bookmark->keeps_writes);
     }
-    return number_max(finished_ms(buffer, REWRITE_WAIT_MS), expects_close ? first_ms + REWRITE_WAIT_MS : 0);
+    return number_max(finished_ms(buffer, REWRITE_WAIT_MS, REWRITE_PAUSE_MS),
+                      expects_close ? first_ms + REWRITE_WAIT_MS : 0);
 }
 
+/* With REWRITE_PAUSE_MS, one busy status file would hold up every lock and name of the mount for the whole grace. */
 uint64_t pass_announceable_ms(const struct pending_version *buffer)
 {
     const struct stage *stage = &buffer->stage;
@@ -119,11 +121,12 @@ uint64_t pass_announceable_ms(const struct pending_version *buffer)
         expects_close |= !buffer->writers[i]->bookmark->has_committed;
     if (WRITTEN_BUG(ANNOUNCEMENT_TEARS))
         return 0;
-    return number_max(finished_ms(buffer, REWRITE_GRACE_MS), expects_close ? buffer->written_ms + REWRITE_GRACE_MS : 0);
+    return number_max(finished_ms(buffer, REWRITE_GRACE_MS, GRACE_PAUSE_MS),
+                      expects_close ? buffer->written_ms + REWRITE_GRACE_MS : 0);
 }
 
 uint64_t pass_due_ms(const struct written *written, const struct pending_version *buffer)
 {
     const uint64_t limit_ms = WRITTEN_BUG(TIMER_TEARS) ? 0 : number_min(written->interval_ms, REWRITE_WAIT_MS);
-    return number_max(buffer->written_ms + written->interval_ms, finished_ms(buffer, limit_ms));
+    return number_max(buffer->written_ms + written->interval_ms, finished_ms(buffer, limit_ms, REWRITE_PAUSE_MS));
 }

@@ -9,7 +9,7 @@ import calls
 from process import Process
 
 A, B = sys.argv[2:4]
-PAUSE_S = 0.018  # The mount takes 20 ms for the end of a rewrite, and counts whole milliseconds.
+PAUSE_S = 0.018  # A change of names takes 20 ms for the end of a rewrite, and counts whole milliseconds.
 
 
 def version(number):
@@ -70,6 +70,38 @@ def whole(way, pause_s):
     for text in seen:
         assert text == version(int(text[:4])) or took[int(text[:4])] > PAUSE_S if text else max(took) > 0.098, text
     assert len(seen) > 1
+
+
+def run_throttled(group):
+    """Most rewrites are quick. In each third one, the daemon computes until the kernel has stopped it."""
+    fd, took = os.open(f'{A}/status', os.O_WRONLY), [0]
+    rewrite(fd, 'truncate', version(0))
+    os.fsync(fd)
+    calls.put(f'{group}/cgroup.procs', b'0')
+    for number in range(1, 31):
+        began = time.monotonic()
+        os.ftruncate(fd, 0)
+        os.pwrite(fd, version(number)[:5], 0)
+        ran = time.monotonic()
+        while number % 3 == 0 and (now := time.monotonic()) < ran + 0.03:
+            ran = now
+        os.pwrite(fd, version(number)[5:], 5)
+        took.append(time.monotonic() - began)
+        time.sleep(0.01)
+    return took
+
+
+def throttled(group):
+    calls.put(f'{A}/status', version(0))
+    calls.catch_up(B)
+    daemon, reader, seen = Process(), Process(), set()
+    daemon.begin(run_throttled, group)
+    while not daemon.answers.poll(0.003):
+        seen |= {reader(calls.get, f'{host}/status') for host in (A, B)}
+    took = daemon.result()
+    for text in seen:
+        assert text == version(int(text[:4])) or took[int(text[:4])] > 0.148 if text else max(took) > 0.298, text
+    assert len(seen) > 1 and b'nr_throttled 0' not in calls.get(f'{group}/cpu.stat')
 
 
 def names_keep_pace():

@@ -92,7 +92,7 @@ static bool may_be_announced(const struct cluster *cluster, const struct record 
 
 static bool is_slow(const struct cluster *cluster, const struct record *record)
 {
-    return record->is_slow || (!record->closed_us && (may_have_passed(cluster, record->edited_us, REWRITE_PAUSE_MS) ||
+    return record->is_slow || (!record->closed_us && (may_have_passed(cluster, record->edited_us, GRACE_PAUSE_MS) ||
                                                       may_have_passed(cluster, record->first_us, REWRITE_GRACE_MS)));
 }
 
