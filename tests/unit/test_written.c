@@ -501,6 +501,69 @@ static void a_loss_fails_one_fsync_unless_a_write_has_reported_it(void **unused)
     }
 }
 
+static void commit_text(struct descriptor *descriptor, const char *text, int code)
+{
+    world_put(descriptor, PARENT, 0, text);
+    world_flush(descriptor);
+    world_answer(code);
+}
+
+static void a_rewrite_replaces_a_loss_except_for_its_descriptor(void **unused)
+{
+    (void)unused;
+    const struct announcement rename = {.named = {world_open_file(the_file)}};
+    struct descriptor *broken = open_emptied(PARENT), *reader = open_fd(STRANGER, READ);
+    commit_text(broken, "lost", ERR_QUOTA);
+    commit_text(open_emptied(PARENT), "good", ERR_OK);
+    assert_int_equal(written_report_by_fsync(reader), ERR_OK);
+    assert_int_equal(world_announce(PARENT, rename)->waiter.code, ERR_OK);
+    assert_int_equal(written_report_by_fsync(broken), ERR_QUOTA);
+    world_replace_worker();
+    assert_int_equal(world_announce(PARENT, (struct announcement){0})->waiter.code, ERR_OK);
+}
+
+static void a_loss_outlasts_an_earlier_rewrite_and_a_later_change_in_place(void **unused)
+{
+    (void)unused;
+    struct descriptor *first = open_emptied(PARENT);
+    world_put(first, PARENT, 0, "older");
+    world_flush(first);
+    struct descriptor *refused = open_emptied(STRANGER);
+    world_put(open_fd(CHILD, WRITE), CHILD, 0, "lost");
+    written_refused(machine, refused, ERR_QUOTA);
+    world_answer(ERR_OK);
+    commit_text(open_fd(PARENT, WRITE), "O", ERR_OK);
+    assert_committed("Older");
+    assert_int_equal(written_report_by_fsync(first), ERR_QUOTA);
+}
+
+/* The replicas refuse PARENT's write, for which a rename and a change of attributes by `caller` wait. */
+static void assert_calls_after_refusal(unsigned flags, int32_t caller, int expected)
+{
+    struct descriptor *fd = open_fd(PARENT, flags);
+    world_put(fd, PARENT, 0, "lost");
+    const struct call *rename = world_announce(caller, (struct announcement){.named = {the_file->written}});
+    const struct call *change = world_settle(the_file, caller);
+    world_answer(ERR_QUOTA);
+    assert_int_equal(rename->waiter.code, expected);
+    assert_int_equal(change->waiter.code, expected);
+    assert_int_equal(fd->error, ERR_QUOTA);
+}
+
+static void a_loss_fails_only_the_calls_of_its_family(void **unused)
+{
+    (void)unused;
+    assert_calls_after_refusal(WRITE, CHILD, ERR_QUOTA);
+    assert_calls_after_refusal(WRITE, STRANGER, ERR_OK);
+}
+
+static void nobody_renames_a_new_file_that_is_refused(void **unused)
+{
+    (void)unused;
+    world_make_unborn(the_file);
+    assert_calls_after_refusal(WRITE | CREATE, STRANGER, ERR_QUOTA);
+}
+
 static void a_crash_loses_a_buffer_only_once(void **unused)
 {
     (void)unused;
@@ -540,6 +603,10 @@ int main(void)
         CASE(an_outage_puts_a_commit_off_unless_a_close_waits),
         CASE(a_loss_reaches_each_writer_and_drops_later_writes),
         CASE(a_loss_fails_one_fsync_unless_a_write_has_reported_it),
+        CASE(a_rewrite_replaces_a_loss_except_for_its_descriptor),
+        CASE(a_loss_outlasts_an_earlier_rewrite_and_a_later_change_in_place),
+        CASE(a_loss_fails_only_the_calls_of_its_family),
+        CASE(nobody_renames_a_new_file_that_is_refused),
         CASE(a_crash_loses_a_buffer_only_once),
         CASE(a_later_commit_does_not_overtake),
         CASE(the_writes_of_two_processes_are_joined),

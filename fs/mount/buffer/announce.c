@@ -22,13 +22,32 @@ static bool is_relative(const struct descriptor *descriptor, const struct family
            family_has(family, descriptor->writer);
 }
 
+static bool is_written_by(const struct pending_version *version, const struct family *family)
+{
+    for (size_t i = 0; i < version->writer_count; i++)
+        if (is_relative(version->writers[i], family))
+            return true;
+    return pending_has_author(version, family_process(family));
+}
+
+/* Commits a version of the file on which a call acts. Without its first commit a new file does not come to exist, so
+ * that refusal concerns every caller. A rename would otherwise put nothing in the place of a good file. */
+static void commit_for(struct written *written, struct pending_version *version, const struct family *family,
+                       struct waiter *waiter)
+{
+    const bool is_bystander = version->file->committed.state == FILE_NAMED && !is_written_by(version, family);
+    pending_seal(written, version);
+    pending_await(version, (struct awaiting){waiter, is_bystander});
+}
+
 /* Gives the waiter the error of any of the family's descriptors that has lost writes to the file. */
 static void report_losses_in(const struct written_file *file, const struct family *family, struct waiter *waiter)
 {
     const struct descriptor *descriptor;
     DL_FOREACH((file && waiter ? file->descriptors : NULL), descriptor)
     {
-        if (descriptor->error && descriptor->writes && is_relative(descriptor, family))
+        if (descriptor->error && descriptor->bookmark->loss != LOSS_REPLACED && descriptor->writes &&
+            is_relative(descriptor, family))
             waiter->code = descriptor->error;
     }
 }
@@ -40,20 +59,12 @@ void written_settle(struct written *written, struct written_file *file, const st
     report_losses_in(file, &actor->family, waiter);
     DL_FOREACH_SAFE((WRITTEN_BUG(ATTR_FIRST) ? NULL : file->versions), version, next)
     {
-        pending_commit(written, version, waiter);
+        commit_for(written, version, &actor->family, waiter);
     }
     publish(written, file, actor, waiter);
 }
 
 /* --- announcements --- */
-
-static bool is_written_by(const struct pending_version *version, const struct family *family)
-{
-    for (size_t i = 0; i < version->writer_count; i++)
-        if (is_relative(version->writers[i], family))
-            return true;
-    return pending_has_author(version, family_process(family));
-}
 
 /* Nobody waits for a new or mapped file, so a family that has such a file open may have acted on its content. */
 static bool is_seen_by(const struct pending_version *version, const struct family *family)
@@ -146,7 +157,7 @@ void written_announce(struct written *written, const struct announcement *announ
         if (!version->writer_count)
             continue;
         if (gets_name && (has_data(version, announcement) || version->file->committed.state != FILE_NAMED))
-            pending_commit(written, version, waiter);
+            commit_for(written, version, &actor->family, waiter);
         else if (!gets_name && must_precede(version, announcement, &actor->family))
             precede(written, version, &actor->family, waiter);
     }

@@ -62,6 +62,7 @@ static void succeed(struct written *written, struct pending_version *version)
 {
     struct written_file *file = version->file;
     move_readers_on(written, version);
+    pending_replace_losses(written, version);
     if (version->subject && version->sponsor && version->sponsor->closes && version->writer_count)
         version->subject->bookmark->unclosed = false;
     pending_end(written, version, ERR_OK);

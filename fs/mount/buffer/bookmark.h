@@ -51,8 +51,9 @@ struct pass {
 /* Who has heard that a descriptor's writes were lost. Many programs ignore the result of a close. */
 enum loss_state {
     LOSS_NONE,
-    LOSS_UNTOLD, /* The file's next fsync fails. */
-    LOSS_TOLD,   /* A write or an fsync has failed, or the caller of the machine has taken over that duty. */
+    LOSS_UNTOLD,   /* The file's next fsync fails. */
+    LOSS_TOLD,     /* A write or an fsync has failed, or the caller of the machine has taken over that duty. */
+    LOSS_REPLACED, /* A later rewrite is committed, so only the calls through this descriptor fail. */
 };
 
 struct bookmark {

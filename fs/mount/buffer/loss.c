@@ -19,6 +19,8 @@ void pending_discard(struct written *written, struct pending_version *version, i
     if (pending_has_changes(version) && version->file->committed.state != FILE_REMOVED)
         publish_loss(written,
                      (struct written_loss){version->file->owner, version->author, version->stage.bytes, cause});
+    for (struct pending_version *earlier = version->file->versions; earlier != version; earlier = earlier->next)
+        earlier->precedes_loss |= version->writer_count > 0;
     for (size_t i = 0; i < version->writer_count; i++)
         descriptor_break(written, version->writers[i], cause);
     pending_end(written, version, cause == LOSS_BY_KILL ? ERR_OK : cause);
@@ -34,7 +36,8 @@ void descriptor_break(struct written *written, struct descriptor *descriptor, in
     if (descriptor->bookmark->loss == LOSS_NONE)
         loss_enter(descriptor, LOSS_UNTOLD);
     timer_cancel(written, &descriptor->timer);
-    DL_APPEND2(written->unreported, descriptor, unreported_prev, unreported_next);
+    if (descriptor->bookmark->loss != LOSS_REPLACED)
+        DL_APPEND2(written->unreported, descriptor, unreported_prev, unreported_next);
 }
 
 /* Returns a version that could still be sent although a writer has an error, and sets *code to that error. */
@@ -110,6 +113,21 @@ int written_report_by_fsync(struct descriptor *descriptor)
         code = code != ERR_OK ? code : untold;
     }
     return code;
+}
+
+/* Another host's rewrite does not count, because that rewrite may be older than the lost write. */
+void pending_replace_losses(struct written *written, const struct pending_version *version)
+{
+    struct descriptor *descriptor;
+    if (!pending_is_whole(version) || version->precedes_loss)
+        return;
+    DL_FOREACH(version->file->descriptors, descriptor)
+    {
+        if (written_report(written, descriptor) != ERR_OK)
+            loss_enter(descriptor, LOSS_REPLACED);
+    }
+    if (written->hooks.rewritten)
+        written->hooks.rewritten(written->hooks.arg, version->file->owner);
 }
 
 void written_recovered(struct written *written, struct descriptor *descriptor)

@@ -140,6 +140,7 @@ struct pending_version {
     uint64_t written_ms;     /* When the first write came, or 0. */
     int32_t emptier, thread; /* The process and the thread of the last O_TRUNC, or 0. */
     bool by_open;            /* An open has emptied or created the file, so a close is to be expected. */
+    bool precedes_loss;      /* A later write to the file was lost, so this version does not replace that write. */
     bool changes;            /* It does more than create the file. */
     struct op_set_attr attr;
     int64_t mtime_ns, ctime_ns;

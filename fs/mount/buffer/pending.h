@@ -73,6 +73,8 @@ const struct pending_version *pending_overwrite(const struct written_file *file,
 
 /* --- losses: loss.c --- */
 
+/* Call this for a version that is committed. If it is a rewrite, the file's earlier losses are forgotten. */
+void pending_replace_losses(struct written *written, const struct pending_version *version);
 /* Ends a version without a commit. No other function does that. `cause` is as in struct written_loss. */
 void pending_discard(struct written *written, struct pending_version *version, int cause);
 /* Discards a version. Its writers lose their other versions too. */

@@ -92,10 +92,11 @@ void loss_enter(struct descriptor *descriptor, enum loss_state next)
     static const unsigned successors[] = {
         /* A version is discarded. */
         [LOSS_NONE] = TO(LOSS_UNTOLD),
-        /* The previous worker's commit turns out to have succeeded, or a call reports the loss. */
-        [LOSS_UNTOLD] = TO(LOSS_NONE) | TO(LOSS_TOLD),
-        /* Only that commit can end a loss. */
-        [LOSS_TOLD] = TO(LOSS_NONE),
+        /* The previous worker's commit turns out to have succeeded, a call reports the loss, or a rewrite follows. */
+        [LOSS_UNTOLD] = TO(LOSS_NONE) | TO(LOSS_TOLD) | TO(LOSS_REPLACED),
+        [LOSS_TOLD] = TO(LOSS_NONE) | TO(LOSS_REPLACED),
+        /* Only the previous worker's commit can make the descriptor usable again. */
+        [LOSS_REPLACED] = TO(LOSS_NONE),
     };
     assert(may_follow(successors, descriptor->bookmark->loss, next));
     descriptor->bookmark->loss = next;

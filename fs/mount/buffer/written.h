@@ -93,6 +93,8 @@ struct written_loss {
 struct written_hooks {
     bool (*is_reaped)(void *arg, int32_t pid); /* Has the process ended, and has its parent waited for it? */
     void (*lost)(void *arg, const struct written_loss *loss); /* It may be NULL. */
+    /* Tells that a committed rewrite has replaced all that the file has lost. `file` is the owner. It may be NULL. */
+    void (*rewritten)(void *arg, void *file);
     void *arg;
 };
 
@@ -310,8 +312,8 @@ void written_sync(struct written *written, struct descriptor *descriptor, const 
                   struct waiter *waiter);
 /* Has the path of an unconfirmed descriptor checked, and commits nothing. */
 void written_confirm(struct written *written, struct descriptor *descriptor, struct waiter *waiter);
-/* Commits all versions of a file. An unborn file is published even if it has none. The waiter also gets the error of
- * any loss that the actor's family has had in the file. */
+/* Commits all versions of a file. An unborn file is published even if it has none. The waiter gets the error of any
+ * loss that the actor's family has had in the file, but not that of another family's loss. */
 void written_settle(struct written *written, struct written_file *file, const struct actor *actor,
                     struct waiter *waiter);
 
@@ -325,7 +327,7 @@ struct announcement {
     bool killed;   /* The caller is being killed, so its half-written versions stay behind. */
 };
 /* Commits the versions that must precede an announcement. The waiter also gets the error of a loss that the actor's
- * family has not heard of, and that of any loss in a file that it names. */
+ * family has not heard of, and that of any loss of the family in a file that it names. */
 void written_announce(struct written *written, const struct announcement *announcement, const struct actor *actor,
                       struct waiter *waiter);
 

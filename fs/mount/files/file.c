@@ -31,13 +31,20 @@ static void log_loss(void *arg, const struct written_loss *loss)
     losses_log(arg, loss);
 }
 
+static void forget_loss(void *arg, void *owner)
+{
+    const struct file *file = owner;
+    (void)losses_take(arg, file->ino);
+}
+
 struct files *files_new(struct mount *mount, uint32_t commit_ms)
 {
     struct files *files = mem_new(sizeof *files);
     mutex_init(&files->lock, RANK_FILES);
     condition_init(&files->released);
-    files->written =
-        written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, (struct written_hooks){inquire_reaped, log_loss, mount});
+    const struct written_hooks hooks = {
+        .is_reaped = inquire_reaped, .lost = log_loss, .rewritten = forget_loss, .arg = mount};
+    files->written = written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, hooks);
     files->wakes_ms = UINT64_MAX;
     return files;
 }

@@ -83,6 +83,29 @@ def reported():
         assert calls.outcome(os.close, fd) == 'EDQUOT' and sync() is None
 
 
+def rewritten():
+    os.link(PATH, f'{PATH}.link')
+    for old, flags, text, expected in ((b'old', O_TRUNC, b'good', None), (b'', O_TRUNC, b'good', None), (b'old', O_TRUNC, b'old', None),
+                                       (b'old', O_TRUNC, b'', None), (b'old', O_TRUNC | os.O_APPEND, b'good', None),
+                                       (b'old', 0, b'O', 'EDQUOT'), (b'old', os.O_APPEND, b'er', 'EDQUOT')):
+        calls.put(PATH, old)
+        assert calls.outcome(os.close, write_in_vain()) == 'EDQUOT'
+        fd = os.open(f'{PATH}.link', O_WRONLY | flags)
+        os.write(fd, text)
+        os.close(fd)
+        assert sync() == expected, (old, flags, text)
+
+
+def stranger():
+    writer, caller = Process(), Process()
+    for call in ((os.chmod, PATH, 0o666), (os.utime, PATH), (os.setxattr, PATH, 'user.note', b'1'), (os.link, PATH, f'{PATH}.link'),
+                 (os.rename, PATH, f'{PATH}.moved')):
+        fd = writer(write_in_vain)
+        caller(*call)
+        assert writer(calls.outcome, os.close, fd) == 'EDQUOT', call
+    assert calls.get(f'{PATH}.moved') == b'old' and sync(f'{PATH}.moved') == 'EDQUOT'
+
+
 def killed():
     writer = Process()
     writer(os.write, writer(os.open, PATH, O_WRONLY | O_TRUNC), b'half')
