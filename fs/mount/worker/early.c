@@ -90,9 +90,8 @@ static void note_interrupt(struct early *early, const struct fuse_interrupt_in *
         deferred->interrupted |= deferred->request->unique == interrupt->unique;
 }
 
-/* Only a fatal signal or Ctrl-C ends the wait, because programs do not expect EINTR from stat or open. This wait has no
- * limit, so any signal ends it for a thread that /proc hides. The kernel reports just the first signal, so a thread
- * that got one is checked repeatedly. Returns whether such a thread still waits. */
+/* Few signals end the wait, because programs do not expect EINTR from stat or open. The kernel reports just the first
+ * signal, so a thread that got one is checked repeatedly. Returns whether such a thread still waits. */
 static bool release_killed(struct early *early)
 {
     struct deferred *deferred, *next;
@@ -102,7 +101,7 @@ static bool release_killed(struct early *early)
         if (!deferred->interrupted)
             continue;
         const pid_t tid = (pid_t)deferred->request->pid;
-        if (!process_of(tid) || process_is_interrupted(tid)) {
+        if (process_is_asked_to_end(tid)) {
             send_error(early, deferred->request, EINTR);
             drop_deferred(early, deferred);
         } else {

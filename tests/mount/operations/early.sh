@@ -64,6 +64,11 @@ os.stat(sys.argv[1])' "$mnt/app" &
 patient=$!
 eventually waits_in $patient request_wait_answer && kill -USR1 $patient && kill -9 $patient
 check "a program can be killed after it has caught a signal" eventually not test -d "/proc/$patient/fd/0"
+# shellcheck disable=SC2016  # The other shell expands it.
+bash -c 'trap "touch \"\$1\"" EXIT; [[ -e $0 ]]' "$mnt/app" "$WORK/trapped" &
+script=$!
+eventually waits_in $script request_wait_answer && kill $script
+check "SIGTERM ends the wait of a script that handles it" eventually test -e "$WORK/trapped"
 check "the mount outlasts op_timeout" eventually grep -q "the mount at $mnt waits" "$mnt.log"
 if needs resent_calls; then
     kill -9 "$(worker_of "$(mount_pid "$mnt")")"
