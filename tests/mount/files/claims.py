@@ -1,6 +1,7 @@
-"""claims.py KIND DIRECTORY-ON-A DIRECTORY-ON-B COUNT - the workers of claims.sh."""
+"""claims.py KIND DIRECTORY-ON-A DIRECTORY-ON-B COUNT - the workers of claims.sh and claims_hidden.sh."""
 import contextlib
 import ctypes
+import errno
 import os
 import random
 import select
@@ -51,6 +52,11 @@ def race():
     assert not [name for name in os.listdir(f'{A}/queue') if name.isdigit()]
 
 
+def await_removal(events, job):
+    for event in 'IN_DELETE_SELF', 'IN_IGNORED':
+        assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
+
+
 def replace_watched():
     libc = ctypes.CDLL(None)
     events = libc.inotify_init()
@@ -61,14 +67,30 @@ def replace_watched():
         calls.catch_up(A)
         os.rename(f'{A}/queue/old', f'{A}/claimed/{job}')
         os.rename(f'{B}/queue/new', f'{B}/claimed/{job}')
-        for event in 'IN_DELETE_SELF', 'IN_IGNORED':
-            assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
+        await_removal(events, job)
+
+
+def watch_moved():
+    """The watch begins as soon as the new name exists, which is before the mount has raised the events of the move."""
+    libc, mover = ctypes.CDLL(None, use_errno=True), Process()
+    events = libc.inotify_init()
+    for job in range(COUNT):
+        source, target = f'queue/{job}', f'claimed/{job}' if job % 2 else f'queue/{job}.moved'
+        (os.mknod if job % 3 else os.mkdir)(f'{A}/{source}')
+        calls.catch_up(B)
+        os.stat(f'{B}/{source}')
+        mover.begin(os.rename, f'{A}/{source}', f'{A}/{target}')
+        while libc.inotify_add_watch(events, f'{B}/{target}'.encode(), IN_DELETE_SELF) < 0:
+            assert ctypes.get_errno() == errno.ENOENT, (job, os.strerror(ctypes.get_errno()))
+        mover.result()
+        (os.unlink if job % 3 else os.rmdir)(f'{A}/{target}')
+        await_removal(events, job)
 
 
 for directory in 'queue', 'claimed':
     os.makedirs(f'{A}/{directory}')
 calls.catch_up(sys.argv[3])
 try:
-    replace_watched() if KIND == 'watched' else race()
+    {'watched': replace_watched, 'moved': watch_moved}.get(KIND, race)()
 finally:
     Process.kill_all()

@@ -1,0 +1,18 @@
+#!/bin/bash
+# The mounts have pid namespaces of their own, so /proc hides all callers. A rename still has one winner, and watchers keep
+# their events.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+
+claim() { python3 -B "$(dirname "$0")/claims.py" "$1" "$WORK/a" "$WORK/b" "$(repeated 2000)"; } # KIND
+
+start_pactd
+WITHIN=(unshare --pid --fork --kill-child)
+for mnt in a b; do start_mount "$WORK/$mnt" -o session_timeout=300s,op_timeout=60s; done
+for kind in files directories links one_name; do check "each job has one winner: $kind" claim $kind; done
+check "a rename just after another host's reaches the file's watcher" claim watched
+timed check "a watch that begins just after another host's rename gets events" claim moved
+stop_mount "$WORK/a"
+stop_mount "$WORK/b"
+stop_pactd
+finish
