@@ -80,11 +80,12 @@ static void translate(const struct mount *mount, struct fuse_in_header *in, size
 
 static void resolve_aliases(struct fuse_in_header *in, size_t len)
 {
-    uint64_t *to_parent = (uint64_t *)(in + 1);
+    uint64_t *other = (uint64_t *)(in + 1); /* The directory of a rename's target, or the file that is linked. */
     if (in->opcode != FUSE_FORGET)
         in->nodeid = alias_resolve(in->nodeid);
-    if ((in->opcode == FUSE_RENAME || in->opcode == FUSE_RENAME2) && len >= sizeof *in + sizeof *to_parent)
-        *to_parent = alias_resolve(*to_parent);
+    if ((in->opcode == FUSE_RENAME || in->opcode == FUSE_RENAME2 || in->opcode == FUSE_LINK) &&
+        len >= sizeof *in + sizeof *other)
+        *other = alias_resolve(*other);
 }
 
 /* Notes the symlinks that a thread reads (route.h). A call that opens a directory or closes a file shows that the path
