@@ -16,6 +16,7 @@
 #include "fs/mount/base/log.h"
 #include "fs/pactfs/signals.h"
 #include "proto/os/descriptors.h"
+#include "proto/os/heap_trimmer.h"
 #include "proto/os/log_queue.h"
 #include "replica/runtime/embedded.h"
 
@@ -168,6 +169,7 @@ int work(struct options *options, int control)
     options->mount.members = options->server_file ? update_server_file : NULL;
     options->mount.arg = options;
     options->mount.attach = ask_for_device;
+    heap_trimmer_start(HEAPS_SHARED);
     int code = descriptors_allow(text, sizeof text);
     if (code == ERR_OK)
         code = find_servers(options, &embedded, text, sizeof text);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "proto/os/descriptors.h"
+#include "proto/os/heap_trimmer.h"
 #include "proto/os/log_queue.h"
 #include "proto/os/privileges.h"
 #include "proto/os/report.h"
@@ -166,6 +167,7 @@ int main(int argc, char **argv)
     if (options.check)
         return confirm(&options);
     handle_signals();
+    heap_trimmer_start(HEAPS_PER_THREAD);
     log_queue_start();
     /* Calls on the key file, the certificate files and Kerberos can hang in four threads. Snapshots need others. */
     setenv("UV_THREADPOOL_SIZE", "6", 0);
