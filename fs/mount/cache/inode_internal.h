@@ -46,7 +46,6 @@ struct inode {
     uint64_t moved_zxid;    /* Its change_zxid when a lookup last found that another host had moved it, or 0. */
     uint64_t vacated_zxid;  /* When it last lost a name after a lookup had found it, or 0. */
     uint64_t locked_zxid;   /* No rename into this directory holds a name that was lost up to this zxid. */
-    uint64_t repeats_ms;    /* Until when the kernel may be repeating a rename of it, or 0. */
     bool is_refused;        /* Its last lookup got ESTALE in place of an alias (ops/alias.h). */
     bool is_aliased;        /* The last lookup by `aliased_by` got an alias. */
     pid_t aliased_by;       /* 0 stands for all threads outside the mount's pid namespace. */

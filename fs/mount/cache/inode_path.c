@@ -103,7 +103,7 @@ struct vacated_name inodes_vacated(struct inodes *inodes, uint64_t id, uint64_t 
     mutex_lock(&inodes->lock);
     const struct inode *inode = inode_find(inodes, id), *directory = inode_find(inodes, parent);
     if (inode && (!directory || directory->locked_zxid < inode->vacated_zxid))
-        vacated = (struct vacated_name){inode->vacated_zxid, inode->repeats_ms, inode->is_refused};
+        vacated = (struct vacated_name){inode->vacated_zxid, inode->is_refused};
     mutex_unlock(&inodes->lock);
     return vacated;
 }
@@ -116,15 +116,6 @@ void inodes_set_locked(struct inodes *inodes, uint64_t directory, uint64_t zxid)
         inode->locked_zxid = zxid;
         inode->barred_ms[BAR_ENTRY] = 0;
     }
-    mutex_unlock(&inodes->lock);
-}
-
-void inodes_set_repeating(struct inodes *inodes, uint64_t id, uint64_t until_ms)
-{
-    mutex_lock(&inodes->lock);
-    struct inode *inode = inode_find(inodes, id);
-    if (inode)
-        inode->repeats_ms = until_ms;
     mutex_unlock(&inodes->lock);
 }
 

@@ -66,15 +66,13 @@ static enum alias_verdict judge_hidden(struct mount *mount, uint64_t parent, uin
     const uint64_t now_ms = clock_ms();
     if (vacated.zxid <= announced_zxid(mount))
         return ALIAS_NEEDLESS;
-    if (now_ms < vacated.repeats_ms)
-        return ALIAS_GIVE;
     if (vacated.is_refused && !ghosts_work(atomic_load(&mount->ghosts))) {
         inodes_set_locked(mount->inodes, parent, vacated.zxid);
         return ALIAS_NEEDLESS;
     }
     if (!doubt->until_ms) {
         doubt->until_ms = now_ms + DOUBT_MS;
-        doubt->is_repeated |= vacated.is_refused;
+        doubt->is_repeated |= vacated.is_refused || now_ms < inodes_barred_ms(mount->inodes, parent, BAR_REFUSAL);
     }
     if (now_ms < doubt->until_ms)
         return ALIAS_WAIT;
@@ -113,11 +111,9 @@ void alias_refuse(fuse_req_t req, uint64_t parent, uint64_t id)
     fuse_reply_err(req, ESTALE);
 }
 
-void alias_note_rename(struct mount *mount, uint64_t parent, const char *name, bool will_repeat)
+void alias_note_repetition(struct mount *mount, fuse_ino_t directory)
 {
-    struct node_stat stat;
-    if (mount_child(mount, parent, name, &stat))
-        inodes_set_repeating(mount->inodes, stat.id, will_repeat ? clock_ms() + PATH_STALL_MS : 0);
+    inodes_bar(mount->inodes, znode_of(mount, directory), BAR_REFUSAL, clock_ms() + PATH_STALL_MS);
 }
 
 bool alias_is_used(fuse_req_t req, uint64_t parent, const char *name)

@@ -42,8 +42,8 @@ enum alias_verdict alias_judge(fuse_req_t req, uint64_t parent, const char *name
 void alias_reply(fuse_req_t req, const struct node_stat *stat);
 void alias_refuse(fuse_req_t req, uint64_t parent, uint64_t id);
 
-/* Tells that the kernel has sent a rename of this name, and whether the kernel is made to repeat that rename. */
-void alias_note_rename(struct mount *mount, uint64_t parent, const char *name, bool will_repeat);
+/* Tells that the kernel is made to repeat a change of a name in the directory. */
+void alias_note_repetition(struct mount *mount, fuse_ino_t directory);
 /* Returns whether the caller has got an alias of the directory, or of its entry. A lookup does not show which name of a
  * rename it is for, so another rename can get an alias and succeed. Nobody watches an alias, so the ghosts have to
  * raise that rename's events. */

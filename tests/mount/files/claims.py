@@ -52,6 +52,25 @@ def race():
     assert not [name for name in os.listdir(f'{A}/queue') if name.isdigit()]
 
 
+def cross():
+    """Two hosts rename different files to one name. The kernel has cached B's source, so B's call is repeated."""
+    workers, dice = (Process(), Process()), random.Random(os.environ['PACT_SEED'])
+    for job in range(COUNT):
+        os.mkdir(f'{A}/queue/{job}')
+        for name in 'ab':
+            os.mknod(f'{A}/queue/{job}/{name}')
+    calls.catch_up(B)
+    lag_s = 0
+    for job in range(COUNT):
+        for name in 'ab':
+            os.stat(f'{B}/queue/{job}/{name}')
+        began = time.monotonic()
+        workers[0].begin(claim, A, f'queue/{job}/a', f'claimed/{job}', 0)
+        workers[1].begin(claim, B, f'queue/{job}/b', f'claimed/{job}', dice.uniform(0, lag_s))
+        first, lag_s = workers[0].result(), time.monotonic() - began
+        assert (results := (first, workers[1].result())) == ('won', 'won'), (job, results)
+
+
 def await_removal(events, job):
     for event in 'IN_DELETE_SELF', 'IN_IGNORED':
         assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
@@ -91,6 +110,6 @@ for directory in 'queue', 'claimed':
     os.makedirs(f'{A}/{directory}')
 calls.catch_up(sys.argv[3])
 try:
-    {'watched': replace_watched, 'moved': watch_moved}.get(KIND, race)()
+    {'crossing': cross, 'watched': replace_watched, 'moved': watch_moved}.get(KIND, race)()
 finally:
     Process.kill_all()

@@ -10,6 +10,7 @@ start_pactd
 WITHIN=(unshare --pid --fork --kill-child)
 for mnt in a b; do start_mount "$WORK/$mnt" -o session_timeout=300s,op_timeout=60s; done
 for kind in files directories links one_name; do check "each job has one winner: $kind" claim $kind; done
+check "renames of two files to one name both succeed" claim crossing
 check "a rename just after another host's reaches the file's watcher" claim watched
 timed check "a watch that begins just after another host's rename gets events" claim moved
 stop_mount "$WORK/a"
