@@ -21,6 +21,7 @@
 #include "fs/pactfs/signals.h"
 #include "proto/base/memory.h"
 #include "proto/os/descriptors.h"
+#include "proto/os/heap_trimmer.h"
 #include "proto/os/log_queue.h"
 #include "replica/runtime/embedded.h"
 
@@ -221,6 +222,7 @@ int work(struct options *options, int control)
     options->mount.arg = options;
     options->mount.attach = ask_for_device;
     const int signals = prepare_process(options);
+    heap_trimmer_start(HEAPS_SHARED);
     int code = descriptors_allow(text, sizeof text);
     if (code == ERR_OK && signals < 0)
         code = ERR_TOO_MANY;

@@ -142,6 +142,7 @@ struct pending_version {
     uint64_t paused_ms;      /* By how much written_resume has postponed those two times. */
     int32_t emptier, thread; /* The process and the thread of the last O_TRUNC, or 0. */
     bool by_open;            /* An open has emptied or created the file, so a close is to be expected. */
+    bool precedes_loss;      /* A later write to the file was lost, so this version does not replace that write. */
     bool changes;            /* It does more than create the file. */
     struct op_set_attr attr;
     int64_t mtime_ns, ctime_ns;
