@@ -72,13 +72,29 @@ static int read_pending(const struct tool *tool, struct new_key *key)
     return fits ? EXIT_DONE : fail("%s is not a granted key of this cluster; name another file", key->pending);
 }
 
-static int check_principal(const struct tool *tool, const struct new_key *key)
+static int discard_pending(struct new_key *key)
+{
+    const int code = unlink(key->pending) == 0 ? EXIT_DONE : fail("%s: %s", key->pending, strerror(errno));
+    close(key->lock);
+    key->lock = -1;
+    return code;
+}
+
+/* Leaves key->lock at -1 if the replicas refuse the key of an earlier command. */
+static int check_pending(const struct tool *tool, struct new_key *key)
 {
     struct tool holder = {0};
     struct reply reply = {0};
     struct query_item item = {0};
+    int code = read_pending(tool, key);
+    if (code != EXIT_DONE)
+        return code;
     tool_use(&holder, tool->address, &key->keys);
-    int code = connect_without_tree(&holder, FOR_QUERIES, NULL);
+    const bool is_refused = connect_quietly(&holder, FOR_QUERIES) == ERR_BAD_KEY;
+    tool_close(&holder);
+    if (is_refused)
+        return discard_pending(key);
+    code = connect_without_tree(&holder, FOR_QUERIES, NULL);
     if (code == EXIT_DONE)
         code = ask_access(&holder, "/", &reply, &item);
     if (code == EXIT_DONE && !bytes_are(item.access.name, key->name))
@@ -88,31 +104,29 @@ static int check_principal(const struct tool *tool, const struct new_key *key)
     return code;
 }
 
-/* An exit code of EXIT_DONE means that `result` has the outcome. */
-static int send_key(struct tool *tool, const struct request *request, struct new_key *key, struct result *result)
+/* A key is sent only once, because a second request could undo a revocation. A repeated grant may have other
+ * arguments. */
+static void send_key(struct tool *tool, const struct request *request, struct new_key *key, struct result *result)
 {
-    struct request with_key = *request;
+    struct request sent = *request;
     const bool grants = request->kind == OP_GRANT;
-    *(grants ? &with_key.grant.key : &with_key.rekey.key) = (struct bytes){key->public_key, sizeof key->public_key};
-    tool_submit(tool, &with_key, result);
-    if (result->code == ERR_OK || result->code == ERR_EXISTS || result->code == ERR_OUTCOME_UNKNOWN)
+    if (key->is_unused)
+        *(grants ? &sent.grant.key : &sent.rekey.key) = (struct bytes){key->public_key, sizeof key->public_key};
+    if (key->is_unused || grants) {
+        tool_submit(tool, &sent, result);
+    } else {
+        *result = (struct result){.code = ERR_OK, .zxid = state_zxid(client_lock(tool->client))};
+        client_unlock(tool->client);
+    }
+    if (result->code == ERR_OK || result->code == ERR_OUTCOME_UNKNOWN)
         key->is_unused = false;
-    if (result->code != ERR_EXISTS)
-        return EXIT_DONE;
-    /* An earlier command has stored the key, perhaps with other arguments. */
-    const int code = check_principal(tool, key);
-    result->code = ERR_OK;
-    if (code == EXIT_DONE && grants)
-        tool_submit(tool, request, result);
-    return code;
 }
 
 static int store_key(struct tool *tool, const struct request *request, struct new_key *key)
 {
     struct result result;
-    int code = send_key(tool, request, key, &result);
-    if (code != EXIT_DONE)
-        return code;
+    int code = EXIT_DONE;
+    send_key(tool, request, key, &result);
     if (result.code == ERR_OK) {
         code = check_name_is_free(key->path);
         const int error = code == EXIT_DONE ? replace_with(key->lock, AT_FDCWD, key->pending, key->path) : 0;
@@ -126,8 +140,16 @@ static int store_key(struct tool *tool, const struct request *request, struct ne
     return code;
 }
 
-int new_key_submit(struct tool *tool, const struct request *request, const char *name, const char *path)
+static int refuse_second_key(const char *name)
 {
+    return usage("%s has a key already; use pactctl rekey to create another", name);
+}
+
+int new_key_submit(struct tool *tool, const struct request *request, const char *name, const char *path,
+                   enum key_choice choice)
+{
+    if (choice == KEY_ONLY_PENDING && !new_key_is_pending(path))
+        return refuse_second_key(name);
     if (!tool->keys.present)
         return fail("the replicas run without a key, so every client has full access; start them with --key");
     struct new_key key = {.name = name, .path = path, .pending = mem_format("%s" PENDING_KEY_SUFFIX, path), .lock = -1};
@@ -136,9 +158,11 @@ int new_key_submit(struct tool *tool, const struct request *request, const char 
         code = lock_pending(tool, &key);
         if (code == EXIT_DONE)
             code = check_name_is_free(path);
+        if (code == EXIT_DONE && key.lock >= 0 && !key.is_unused)
+            code = check_pending(tool, &key);
     }
-    if (code == EXIT_DONE && !key.is_unused)
-        code = read_pending(tool, &key);
+    if (code == EXIT_DONE && key.is_unused && choice == KEY_ONLY_PENDING)
+        code = refuse_second_key(name);
     if (code == EXIT_DONE)
         code = store_key(tool, request, &key);
     if (key.is_unused)

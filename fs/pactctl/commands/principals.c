@@ -231,9 +231,10 @@ static int run_grant(struct tool *tool, char **words, struct request *request, c
         return code;
     if (key_path == NULL && !known)
         return usage("%s is new: use --key-out FILE to create its key", name);
-    if (key_path != NULL && known && info.granted_keys > 0 && !new_key_is_pending(key_path))
-        return usage("%s has a key already; use pactctl rekey to create another", name);
-    return key_path == NULL ? principal_submit(tool, request, name) : new_key_submit(tool, request, name, key_path);
+    if (key_path == NULL)
+        return principal_submit(tool, request, name);
+    return new_key_submit(tool, request, name, key_path,
+                          known && info.granted_keys > 0 ? KEY_ONLY_PENDING : KEY_NEW_OR_PENDING);
 }
 
 int principal_parse_grant(const char *command, int count, char **words, struct request *request)
@@ -306,5 +307,6 @@ int command_rekey(struct tool *tool, int count, char **words)
     if (end && info.granted_keys == 0)
         return fail("%s has no newer key; create one with --key-out FILE first", name);
     struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
-    return end ? principal_submit(tool, &request, name) : new_key_submit(tool, &request, name, key_path);
+    return end ? principal_submit(tool, &request, name)
+               : new_key_submit(tool, &request, name, key_path, KEY_NEW_OR_PENDING);
 }

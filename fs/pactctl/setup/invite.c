@@ -83,7 +83,7 @@ static int grant_with_key(struct tool *tool, struct request *request, const char
     if (is_unfinished || principal.granted_keys == 0) {
         if (principal.granted_keys == 0)
             unlink(key_path); /* The principal was revoked. */
-        code = new_key_submit(tool, request, name, key_path);
+        code = new_key_submit(tool, request, name, key_path, KEY_NEW_OR_PENDING);
         return code == EXIT_DONE && invitation->format == INVITATION_WITH_KEYS
                    ? attach_key(tool, key_path, false, invitation)
                    : code;

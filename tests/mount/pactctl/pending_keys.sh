@@ -17,6 +17,18 @@ ctl revoke app
 exits 1 "key: File exists" ctl grant --key-out key app /a r
 check "a revoked key stays revoked" not ctl -k key ls /a
 
+echo "# a revocation before the command is repeated"
+killed_at_rename grant --key-out second web /a r
+for copy in revoked third.pending fourth.pending; do cp -p second.pending $copy; done
+ctl revoke web
+check "the grant is repeated" ctl grant --key-out second web /a r
+check "  its key works" ctl -k second ls /a
+exits 2 "has a key already" ctl grant --key-out third web /a r
+check "a rekey finds the revoked key" ctl rekey --key-out fourth web
+check "  its key works" ctl -k fourth ls /a
+check "no command has revived the revoked key" not ctl -k revoked ls /a
+
+echo "# other files"
 ctl keygen foreign >/dev/null && cp -p foreign/mount.key new.pending
 exits 1 "not a granted key of this cluster" ctl grant --key-out new app /a r
 check "  that file stays" rm new.pending
