@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/apply/directory.h"
+#include "fs/pactctl/apply/ignored.h"
 #include "fs/pactctl/apply/plan.h"
 #include "fs/pactctl/apply/undo.h"
 #include "fs/pactctl/archive/losses.h"
@@ -271,6 +272,8 @@ static int carry_out_job(struct apply_job *job)
         code = fail(
             "%s: the tree or the plan has changed since the review; nothing was changed, and -n shows the new plan",
             job->path);
+    if (code == EXIT_DONE && job->directory != NULL)
+        ignored_warn(&job->plan, job->directory, job->path);
     if (code == EXIT_DONE && job->sending.only_checks)
         code = print_outcome(job, NULL);
     if (code == EXIT_DONE)

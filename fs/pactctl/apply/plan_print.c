@@ -1,43 +1,32 @@
 /* Shows a plan. diff(1) compares the texts. */
-#include <spawn.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/apply/plan.h"
+#include "fs/pactctl/tool/capture.h"
 #include "proto/base/memory.h"
 
 /* The descriptors are inherited by diff. */
-enum { FILE_OLD, FILE_NEW, FILE_DIFF, DIFF_FILES };
+enum { FILE_OLD, FILE_NEW, DIFF_FILES };
 
-/* Returns whether diff has compared the files. */
-static bool run_diff(const int files[DIFF_FILES], const char *path)
+static char *run_diff(const int files[DIFF_FILES], const char *path, size_t *len)
 {
     const size_t cap = ESCAPED * strlen(path) + 1;
     char *label = mem_alloc(cap), *old = mem_format("/dev/fd/%d", files[FILE_OLD]);
     escape_line(path, label, cap);
-    char *const arguments[] = {"diff", "-u", "-L", label, "-L", label, old, "-", NULL};
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, files[FILE_NEW], STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&actions, files[FILE_DIFF], STDOUT_FILENO);
-    pid_t pid;
-    int status = 0;
-    signal(SIGCHLD, SIG_DFL); /* An ignored signal would lose the status. */
-    const bool has_run =
-        posix_spawnp(&pid, "diff", &actions, NULL, arguments, environ) == 0 && waitpid(pid, &status, 0) == pid;
-    posix_spawn_file_actions_destroy(&actions);
+    const char *const arguments[] = {"diff", "-u", "-L", label, "-L", label, old, "-", NULL};
+    char *text = capture_output(arguments, files[FILE_NEW], 1, len);
     free(label);
     free(old);
-    return has_run && WIFEXITED(status) && WEXITSTATUS(status) <= 1;
+    return text;
 }
 
 /* Returns the text, which the caller frees, or NULL if diff has failed. */
 static char *unified_diff(const struct plan_item *item, size_t *len)
 {
     const struct data *data = item->present != NULL ? node_data(item->present) : NULL;
-    char *old = mem_alloc(data_size(data) + 1), *text = NULL;
+    char *old = mem_alloc(data_size(data) + 1);
     const struct bytes contents[DIFF_FILES] = {[FILE_OLD] = {old, data_read(data, 0, old, data_size(data))},
                                                [FILE_NEW] =
                                                    item->wanted != NULL ? item->wanted->data : (struct bytes){0}};
@@ -49,15 +38,7 @@ static char *unified_diff(const struct plan_item *item, size_t *len)
             is_ready && files[i] >= 0 &&
             (contents[i].len == 0 || pwrite(files[i], contents[i].at, contents[i].len, 0) == (ssize_t)contents[i].len);
     }
-    const off_t size = is_ready && run_diff(files, item->path) ? lseek(files[FILE_DIFF], 0, SEEK_END) : -1;
-    if (size >= 0) {
-        *len = (size_t)size;
-        text = mem_alloc(*len + 1);
-    }
-    if (text != NULL && pread(files[FILE_DIFF], text, *len, 0) != size) {
-        free(text);
-        text = NULL;
-    }
+    char *text = is_ready ? run_diff(files, item->path, len) : NULL;
     for (size_t i = 0; i < DIFF_FILES; i++)
         if (files[i] >= 0)
             close(files[i]);
