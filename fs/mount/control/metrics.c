@@ -103,6 +103,17 @@ static void print_events(FILE *to, struct mount *mount)
     figures_counter(to, "mount_events_overflows_total", "How often there were too many to tell each.", info.overflows);
 }
 
+char *metrics_without_tree(void)
+{
+    char *text = NULL;
+    size_t len = 0;
+    FILE *to = mem_check(open_memstream(&text, &len));
+    print_session(to, &(struct client_info){.state = CLIENT_CONNECTING}, NULL);
+    print_losses(to, (struct loss_totals){0});
+    fclose(to);
+    return mem_check(text);
+}
+
 struct data *metrics_text(struct mount *mount, const struct message_status *status)
 {
     char *text = NULL;
