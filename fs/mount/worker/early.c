@@ -8,24 +8,23 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/uio.h>
 #include <unistd.h>
 #include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
-#include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
+#include "fs/mount/worker/early_status.h"
+#include "fs/mount/worker/raw_reply.h"
 #include "fs/mount/worker/resend.h"
 #include "proto/base/memory.h"
 
 enum {
     DEFERRED_MAX = 16384, /* More waiting requests fail with ETIMEDOUT. */
     RETRYING_MAX = 1024,  /* A thread retries at once, so only the most recent ones are kept. */
-    REQUEST_STATX = 52,   /* Linux 6.6 added this request; Debian 12's headers are older. */
 };
 
 struct deferred {
@@ -49,17 +48,9 @@ struct early {
 
 /* --- replies --- */
 
-static void send_answer(const struct early *early, uint64_t unique, int error, void *body, size_t len)
-{
-    struct fuse_out_header out = {.len = (uint32_t)(sizeof out + len), .error = -error, .unique = unique};
-    const struct iovec parts[] = {{&out, sizeof out}, {body, len}};
-    if (writev(early->device, parts, 2) < 0 && errno != ENOENT && errno != ENODEV)
-        log_line("cannot answer the kernel: %s", strerror(errno));
-}
-
 static void send_error(const struct early *early, const struct fuse_in_header *in, int error)
 {
-    send_answer(early, in->unique, error, NULL, 0);
+    raw_reply(early->device, in->unique, error, NULL, 0);
 }
 
 /* --- requests that wait --- */
@@ -123,6 +114,12 @@ static bool take_retrying(struct early *early, pid_t tid)
     return false;
 }
 
+/* After ESTALE for a name that the kernel has cached, a second LOOKUP precedes the retry of the path. */
+static bool is_retry(struct early *early, const struct fuse_in_header *in)
+{
+    return take_retrying(early, (pid_t)in->pid) && !early_status_is_named(in);
+}
+
 /* Without default_permissions no GETATTR precedes the retry, and a call that we cannot see may not be
  * retried at all. These requests wait where they are. */
 static void await_tree(struct early *early, const struct fuse_in_header *in)
@@ -153,11 +150,12 @@ static void answer_request(struct early *early, const struct fuse_in_header *in)
 {
     switch (in->opcode) {
     case FUSE_GETATTR:
-        send_answer(early, in->unique, 0, &(struct fuse_attr_out){.attr = early->root}, sizeof(struct fuse_attr_out));
+        raw_reply(early->device, in->unique, 0, &(struct fuse_attr_out){.attr = early->root},
+                  sizeof(struct fuse_attr_out));
         break;
     case FUSE_STATFS: {
         struct fuse_statfs_out out = {.st = {.bsize = 512, .frsize = 512, .namelen = LIMIT_NAME_BYTES}};
-        send_answer(early, in->unique, 0, &out, sizeof out);
+        raw_reply(early->device, in->unique, 0, &out, sizeof out);
         break;
     }
     case FUSE_ACCESS:
@@ -197,16 +195,15 @@ static bool waits_at_once(const struct fuse_in_header *in)
 
 static void handle_request(struct early *early, struct fuse_in_header *in)
 {
-    const pid_t tid = (pid_t)in->pid;
     if (in->opcode == FUSE_INIT)
         fuse_session_process_buf(early->mount->session, &(struct fuse_buf){.size = in->len, .mem = in});
     else if (in->opcode == FUSE_INTERRUPT)
         note_interrupt(early, (const struct fuse_interrupt_in *)(in + 1));
     else if (in->opcode == FUSE_FORGET || in->opcode == FUSE_BATCH_FORGET)
         return;
-    else if (take_retrying(early, tid) || waits_at_once(in))
+    else if (is_retry(early, in) || waits_at_once(in))
         defer(early, in);
-    else
+    else if (!early_status_look_up(early->device, in))
         answer_request(early, in);
 }
 
@@ -284,6 +281,7 @@ size_t early_take(struct early *early, void *at, size_t cap)
     if (request && request->len <= cap) {
         len = request->len;
         memcpy(at, request, len);
+        early_status_redirect(early->mount, at);
         request_set_unique(request->unique);
         drop_deferred(early, early->deferred);
     }

@@ -16,6 +16,7 @@
 #include "fs/mount/ops/alias.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/process.h"
+#include "fs/mount/worker/early_status.h"
 #include "proto/base/memory.h"
 
 /* Linux 6.1 added this request; libfuse 3.14 does not know it. */
@@ -111,6 +112,8 @@ ssize_t resume_receive(int fd, void *at, size_t len, void *arg)
             refuse_call(fd, in->unique, EINTR);
             continue;
         }
+        if (early_status_serve(mount, fd, in))
+            continue;
         if (in->opcode == FUSE_INIT)
             keep_init(mount->handover, at, (size_t)got);
         resolve_aliases(in, (size_t)got);
