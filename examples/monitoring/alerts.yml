@@ -202,6 +202,13 @@ groups:
           summary: "The mount on {{ $labels.instance }} has no connection to a replica."
           description: Programs on that host cannot write, and read old data. The mount's log gives the reason.
 
+      - alert: PactfsWritesLost
+        expr: increase(pactfs_mount_lost_writes_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The mount on {{ $labels.instance }} has discarded writes within the last hour."
+          description: The mount's log names each file and the reason. Check those files, and write them again.
+
       - alert: PactfsStaleReads
         expr: increase(pactfs_mount_stale_reads_total[5m]) > 0
         labels: {severity: warning}
@@ -215,7 +222,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The metrics of the mount on {{ $labels.instance }} are {{ $value | humanizeDuration }} old."
-          description: Either the mount has failed, or the job that copies its metrics has stopped.
+          description: Either the mount has failed, or pactfs-metrics@.service cannot write its file.
 
       - alert: PactfsProcessesFenced
         expr: pactfs_mount_fenced > 0

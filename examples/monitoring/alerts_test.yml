@@ -367,6 +367,20 @@ tests:
         eval_time: 9m
         exp_samples: []
 
+  - name: One mount loses a write, and another is restarted long after a loss
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_mount_lost_writes_total{job="node",instance="a"}', values: 0x2 1x70}
+      - {series: 'pactfs_mount_lost_writes_total{job="node",instance="b"}', values: 4x2 0x70}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="PactfsWritesLost",instance="a"}', value: 1}
+      - expr: *firing
+        eval_time: 65m
+        exp_samples: []
+
   - name: A mount's metrics stop being copied
     interval: 1m
     input_series:
