@@ -21,7 +21,7 @@ configuration, leader election, locks and queues, as files and directories.
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
-    systemctl stop pactfs-backup.timer pactfs.service 'pactfs@*.service' pactd.service || true
+    systemctl stop pactfs-backup.timer pactfs.service 'pactfs*@*.service' pactd.service || true
     while umount --lazy pactfs-placeholder 2>/dev/null; do :; done
 fi
 

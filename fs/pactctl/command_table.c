@@ -40,11 +40,12 @@ const struct command commands[] = {
      GROUP_HOSTS, ""},
     {"host", command_host, "n",
      "revoke (NAME | --self) | prune --unseen TIME [-n] | rekey [--name NAME] | retire-shared-key [--force | --old] "
-     "[PRINCIPAL]",
+     "[PRINCIPAL] | restart-paths UNIT",
      "revoke             refuse a host's key, end its sessions and free its locks\n"
      "prune              revoke the hosts that have not used their key for TIME; with -n, only list them\n"
      "rekey              give this host a key of its own, or a new key for a new replica.key\n"
      "retire-shared-key  refuse the key that the hosts of a principal have shared (default: mount)\n"
+     "restart-paths      restart the .path units that watch the mount of UNIT, which runs this itself\n"
      "--force            retire the key even if a host still uses it\n"
      "--old              keep the newest key of pactctl rekey, and retire only the older keys",
      GROUP_HOSTS, "prune --unseen 30d -n"},

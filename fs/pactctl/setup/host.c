@@ -1,15 +1,16 @@
 #include "fs/pactctl/setup/host.h"
 
 #include <sys/mount.h>
+#include <sys/vfs.h>
 
 #include "fs/client/server_file.h"
+#include "fs/pactctl/setup/data_unit.h"
 #include "proto/base/memory.h"
 #include "proto/os/mountinfo.h"
 #include "proto/os/signals.h"
 
 #define REPLICA_UNIT "pactd.service"
 #define MOUNT_UNIT   "pactfs@mnt-pact.service"
-#define FIXED_UNIT   "pactfs.service" /* It also mounts MOUNT_POINT. A host that was set up by hand may use it. */
 
 int host_open(struct host *host, struct tool *tool, bool no_start)
 {
@@ -49,11 +50,33 @@ int host_use_key(struct host *host, const char *path)
     return code;
 }
 
-/* Reads the table of mounts, because a stat of the directory could wait for a mount that does not answer. */
-void host_uncover_mount_point(void)
+/* Only pactfs is asked, because another filesystem may never answer. */
+static bool is_left_over(const char *point)
 {
-    if (mountinfo_top(MOUNT_POINT) == MOUNTED_PLACEHOLDER)
-        umount2(MOUNT_POINT, MNT_DETACH);
+    struct statfs unused;
+    const enum mounted top = mountinfo_top(point);
+    return top == MOUNTED_PLACEHOLDER || (top == MOUNTED_PACTFS && statfs(point, &unused) != 0 && errno == ENOTCONN);
+}
+
+void host_uncover_mount_point(const char *point)
+{
+    while (is_left_over(point) && umount2(point, MNT_DETACH) == 0)
+        continue;
+}
+
+/* A unit that waits for a replica has its mount, but is not active yet. */
+bool host_has_foreign_mount(const struct host *host)
+{
+    const char *unit = host->mount_unit.name;
+    if (mountinfo_top(MOUNT_POINT) <= MOUNTED_PLACEHOLDER ||
+        (host_has(host, FILE_MOUNT_KEY) && (unit_is_active(unit) || unit_number(unit, "MainPID") != 0)))
+        return false;
+    return !is_left_over(MOUNT_POINT);
+}
+
+int host_prepare_replica_unit(struct host *host)
+{
+    return host->has_systemd ? data_unit_update(host->replica.data, &host->has_changed_drop_in) : EXIT_DONE;
 }
 
 int host_check_units(const struct host *host, bool with_new_replica)
@@ -62,8 +85,7 @@ int host_check_units(const struct host *host, bool with_new_replica)
         return EXIT_DONE;
     if (with_new_replica && unit_is_active(REPLICA_UNIT))
         return fail(REPLICA_UNIT " is already running with another configuration; stop it first");
-    if (mountinfo_top(MOUNT_POINT) > MOUNTED_PLACEHOLDER &&
-        !(host_has(host, FILE_MOUNT_KEY) && unit_is_active(host->mount_unit.name)))
+    if (host_has_foreign_mount(host))
         return fail(MOUNT_POINT " is already mounted; unmount it first, or use --no-start");
     return EXIT_DONE;
 }
@@ -112,15 +134,26 @@ void host_print(const char *summary, const json_t *commands)
         puts(json_string_value(json_array_get(commands, i)));
 }
 
+static bool has_changed(const struct host *host)
+{
+    bool changed = host->has_changed_drop_in || host->replica_unit.is_enabled_by_us ||
+                   host->replica_unit.is_started_by_us || host->mount_unit.is_enabled_by_us ||
+                   host->mount_unit.is_started_by_us;
+    for (size_t i = 0; i < CONFIG_FILES; i++)
+        changed |= host->dir.files[i].is_committed;
+    return changed;
+}
+
 void host_report(const struct host *host, const char *summary, bool with_replica)
 {
     json_t *commands = host_start_commands(host, with_replica, true);
     char *sentences =
         host->name != NULL ? mem_format("%s The host's name is %s.", summary, host->name) : mem_text(summary);
     if (host->tool->json)
-        json_print(json_pack("{s:o,s:o,s:b,s:O,s:s*}", "config_dir", json_text(host->dir.path, strlen(host->dir.path)),
-                             "id", with_replica ? json_integer(host->replica.id) : json_null(), "started",
-                             (int)host->starts, "commands", commands, "name", host->name));
+        json_print(json_pack("{s:o,s:o,s:b,s:O,s:s*,s:b}", "config_dir",
+                             json_text(host->dir.path, strlen(host->dir.path)), "id",
+                             with_replica ? json_integer(host->replica.id) : json_null(), "started", (int)host->starts,
+                             "commands", commands, "name", host->name, "changed", (int)has_changed(host)));
     else if (host->starts)
         printf("%s The tree is mounted at " MOUNT_POINT ".\n", sentences);
     else
@@ -136,7 +169,9 @@ void host_undo(struct host *host)
     const bool has_started_replica = host->replica_unit.is_started_by_us;
     const bool was_enabled = host->mount_unit.is_enabled_by_us, is_mount_stopped = unit_undo(&host->mount_unit);
     if (was_enabled)
-        host_uncover_mount_point();
+        host_uncover_mount_point(MOUNT_POINT);
+    if (host->has_changed_drop_in && !host->replica.is_configured)
+        data_unit_remove();
     if (!unit_undo(&host->replica_unit) || !is_mount_stopped) {
         fail("a unit could not be stopped, so %s is kept; run the command again to finish", host->dir.path);
         return;

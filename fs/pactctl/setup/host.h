@@ -10,6 +10,7 @@
 #include "fs/pactctl/tool/pactctl.h"
 
 #define MOUNT_POINT "/mnt/pact"
+#define FIXED_UNIT  "pactfs.service" /* It also mounts MOUNT_POINT. A host that was set up by hand may use it. */
 
 struct host {
     struct tool *tool;
@@ -18,6 +19,7 @@ struct host {
     bool has_systemd; /* systemd runs, and its units read this configuration directory. */
     bool starts;      /* pactctl starts the units. Otherwise it prints the commands. */
     struct unit replica_unit, mount_unit;
+    bool has_changed_drop_in;
     const char *name; /* borrowed: the name of the host's own key, for the report; or NULL */
 };
 
@@ -32,6 +34,10 @@ const char *host_admin_key(const struct host *host);
 int host_use_key(struct host *host, const char *path);
 /* Fails if a unit that is about to be started cannot take over its job. */
 int host_check_units(const struct host *host, bool with_new_replica);
+/* Adapts the replica's unit to the data directory, if the host has systemd. Call it before the unit is enabled. */
+int host_prepare_replica_unit(struct host *host);
+/* Returns whether something other than the mount's unit is mounted at MOUNT_POINT. */
+bool host_has_foreign_mount(const struct host *host);
 /* Stages the file `servers` with this comma-separated list. */
 int host_stage_servers(struct host *host, const char *list);
 /* Prints the result: `summary` is one sentence. Unless host->starts, it also prints the commands that start the mount
@@ -45,7 +51,7 @@ void host_print(const char *summary, const json_t *commands);
 void host_undo(struct host *host);
 /* Releases the directory and returns `code`. If a signal is pending after a failure, the process ends with it. */
 int host_close(struct host *host, int code);
-/* Removes the placeholder that a stopped unit has left. */
-void host_uncover_mount_point(void);
+/* Removes the placeholder or the dead mount that a stopped unit has left. */
+void host_uncover_mount_point(const char *point);
 
 #endif

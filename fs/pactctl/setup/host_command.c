@@ -1,10 +1,11 @@
-/* host: revokes a host, gives this host a key of its own, or retires a shared key. */
+/* host: chooses the action. This file also gives a host a key of its own, and retires a shared key. */
 #include <getopt.h>
 #include <stdio.h>
 
 #include "fs/client/text/escape.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/host_key.h"
+#include "fs/pactctl/setup/host_paths.h"
 #include "fs/pactctl/setup/host_revoke.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
@@ -167,6 +168,8 @@ static bool has_only(const struct host_options *options, const char *letters)
 static int run_action(struct tool *tool, int count, char **words, const struct host_options *options)
 {
     const char *action = count > 0 && count <= 2 ? words[0] : "", *argument = count == 2 ? words[1] : NULL;
+    if (strcmp(action, "restart-paths") == 0 && has_only(options, "") && argument != NULL)
+        return host_restart_paths(argument);
     const char *name = argument != NULL ? argument : options->name;
     if (name != NULL && host_key_check_name(name) != EXIT_DONE)
         return EXIT_USAGE;
@@ -179,7 +182,7 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
         return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
                                  has_option(options, 'o'));
-    return usage("host takes revoke, prune, rekey or retire-shared-key; see pactctl help host");
+    return usage("host takes revoke, prune, rekey, retire-shared-key or restart-paths; see pactctl help host");
 }
 
 int command_host(struct tool *tool, int count, char **words)

@@ -97,6 +97,8 @@ static int initialize(struct host *host, const struct member_place *place)
         code = host_check_units(host, is_new);
     if (code == EXIT_DONE && is_new)
         code = create_cluster(host, place);
+    if (code == EXIT_DONE)
+        code = host_prepare_replica_unit(host);
     if (code == EXIT_DONE && host->starts)
         code = start(host, is_new);
     if (code != EXIT_DONE) {

@@ -348,6 +348,8 @@ static int run_join(struct join *join)
     int code = check_same_cluster(join);
     if (code == EXIT_DONE)
         code = host_check_units(host, is_for_replica(join) && !host->replica.is_configured);
+    if (code == EXIT_DONE && is_for_replica(join))
+        code = host_prepare_replica_unit(host);
     if (code == EXIT_DONE && has_token(join))
         code = redeem_token(join);
     if (code == EXIT_DONE)

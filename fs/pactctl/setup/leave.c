@@ -8,6 +8,7 @@
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/data_dir.h"
+#include "fs/pactctl/setup/data_unit.h"
 #include "fs/pactctl/setup/host_key.h"
 #include "fs/pactctl/setup/mounts.h"
 #include "fs/pactctl/setup/place.h"
@@ -141,6 +142,8 @@ static int revoke_own_key(const struct host_key *key)
 static int end_replica(struct leave *leave)
 {
     const struct host *host = &leave->host;
+    if (host->has_systemd)
+        data_unit_remove();
     int code = host->has_systemd ? unit_end(host->replica_unit.name) : EXIT_DONE;
     if (code == EXIT_DONE)
         code = data_dir_lock(&leave->data);
@@ -150,6 +153,19 @@ static int end_replica(struct leave *leave)
 static int delete_file(const char *path)
 {
     return unlink(path) == 0 || errno == ENOENT ? EXIT_DONE : fail("%s: %s", path, strerror(errno));
+}
+
+/* The metric of the last backup would raise an alert for ever. The default is that of pactfs-backup.service. */
+static int end_backups(const struct host *host)
+{
+    char directory[PATH_MAX] = "/var/lib/prometheus/node-exporter";
+    read_setting(host->dir.path, "backup", "metrics", directory, sizeof directory);
+    if (unit_end("pactfs-backup.timer") != EXIT_DONE || unit_stop("pactfs-backup.service") != EXIT_DONE)
+        return EXIT_FAILED;
+    char *path = mem_format("%s/backup-pactfs.prom", directory);
+    unlink(path);
+    free(path);
+    return EXIT_DONE;
 }
 
 /* pactd.conf changes first. Without its saved members, the old configuration could found another cluster. */
@@ -198,6 +214,8 @@ static int leave_cluster(struct leave *leave)
         code = fail("interrupted; run the command again to finish");
     if (code == EXIT_DONE)
         code = mounts_end(host, leave->force);
+    if (code == EXIT_DONE && host->has_systemd)
+        code = end_backups(host);
     if (code == EXIT_DONE) /* The mounts have needed the key for their last writes. */
         code = unless_forced(leave, revoke_own_key(&leave->key));
     if (code == EXIT_DONE && host->replica.is_configured)

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <mntent.h>
 #include <poll.h>
@@ -16,7 +17,8 @@
 #include "proto/os/clock.h"
 
 #define REMOUNT_UNIT  "pactfs-remount.service"
-#define ENABLED_UNITS "/etc/systemd/system/*.wants/pactfs@*.service"
+#define MOUNT_UNITS   "pactfs@*.service"
+#define ENABLED_UNITS "/etc/systemd/system/*.wants/" MOUNT_UNITS
 
 static void append_name(struct paths *names, const char *name)
 {
@@ -28,6 +30,22 @@ static void append_name(struct paths *names, const char *name)
 }
 
 /* --- units --- */
+
+char *mounts_point_of(const char *unit)
+{
+    if (strcmp(unit, FIXED_UNIT) == 0)
+        return mem_text(MOUNT_POINT);
+    if (fnmatch(MOUNT_UNITS, unit, 0) != 0)
+        return NULL;
+    char *point = mem_new(strlen(unit)), *to = point;
+    *to++ = '/';
+    for (const char *at = strchr(unit, '@') + 1, *end = strrchr(unit, '.'); at < end; at++, to++)
+        if (strncmp(at, "\\x", 2) == 0 && sodium_hex2bin((unsigned char *)to, 1, at + 2, 2, NULL, NULL, NULL) == 0)
+            at += strlen("x2d");
+        else
+            *to = (char)(*at == '-' ? '/' : *at);
+    return point;
+}
 
 /* A unit with servers of its own may mount another cluster. */
 static bool has_own_servers(const struct host *host, const char *unit)
@@ -56,13 +74,27 @@ static struct paths list_units(const struct host *host)
     return units;
 }
 
+static int end_mount_unit(const char *unit)
+{
+    const char *instance = strchr(unit, '@');
+    char *metrics = mem_format("pactfs-metrics%s", instance != NULL ? instance : "@mnt-pact.service");
+    char *point = mounts_point_of(unit);
+    int code = unit_end(unit);
+    if (code == EXIT_DONE) {
+        host_uncover_mount_point(point);
+        code = unit_end(metrics);
+    }
+    free(point);
+    free(metrics);
+    return code;
+}
+
 static int end_units(const struct host *host)
 {
     struct paths units = list_units(host);
     int code = unit_stop(REMOUNT_UNIT);
     for (size_t i = 0; i < units.count && code == EXIT_DONE; i++)
-        code = unit_end(units.list[i]);
-    host_uncover_mount_point();
+        code = end_mount_unit(units.list[i]);
     free_paths(&units);
     return code;
 }

@@ -6,6 +6,9 @@
 
 #include "fs/pactctl/setup/host.h"
 
+/* Returns the mount point of pactfs.service or pactfs@INSTANCE.service, which the caller frees; NULL for other units.
+ */
+char *mounts_point_of(const char *unit);
 /* Stops and disables the mounts' units, and unmounts the other mounts of the file `servers`. A mount of the second kind
  * that is in use fails the call, unless `detach` is set. */
 int mounts_end(const struct host *host, bool detach);

@@ -10,7 +10,6 @@
 #include "proto/base/text.h"
 #include "proto/os/config.h"
 
-#define DEFAULT_DATA    "/var/lib/pactfs"
 #define LISTEN_ANYWHERE "listen = 0.0.0.0"
 
 /* --- the data directory --- */

@@ -5,6 +5,8 @@
 #include "fs/pactctl/setup/config_dir.h"
 #include "replica/state/base/membership.h"
 
+#define DEFAULT_DATA "/var/lib/pactfs"
+
 struct replica_config {
     bool is_configured;             /* pactd.conf sets id, ensemble or key. */
     uint32_t id;                    /* 0 unless `ensemble` has an entry for this replica's id */

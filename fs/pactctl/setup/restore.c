@@ -199,7 +199,11 @@ static int start_restored(struct host *host, bool remounts)
 {
     if (!host->starts)
         return remounts ? mounts_end(host, true) : EXIT_DONE;
-    const int code = unit_start(&host->replica_unit);
+    int code = host_prepare_replica_unit(host);
+    if (code == EXIT_DONE)
+        code = unit_start(&host->replica_unit);
+    if (code == EXIT_DONE && !host_has_foreign_mount(host))
+        code = unit_command("enable", NULL, host->mount_unit.name);
     return code == EXIT_DONE && remounts ? mounts_restart_with_leader(host) : code;
 }
 

@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/pactctl/tool/pactctl.h"
+#include "fs/pactctl/tool/capture.h"
 #include "fs/pactctl/tool/runner.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -17,7 +17,7 @@ enum { SYSTEMCTL_MS = 120000, POLL_MS = 50, OUTPUT_BYTES = 512 };
 struct call {
     const char *verb, *unit;
     const char *const *command; /* If this is set, it runs in place of systemctl. */
-    bool now;                   /* Pass --now. */
+    const char *option;         /* It may be NULL. */
     bool is_interruptible;      /* A signal that asks pactctl to exit ends the wait. */
     char output[OUTPUT_BYTES];  /* After a failure: the first line that systemctl printed, or the reason. */
 };
@@ -31,7 +31,8 @@ bool systemd_is_running(void)
 static int spawn(const struct call *call, int output, pid_t *pid)
 {
     const char *usual[] = {
-        "systemctl", call->verb, "--quiet", call->now ? "--now" : call->unit, call->now ? call->unit : NULL, NULL};
+        "systemctl", call->verb, "--quiet", call->option ? call->option : call->unit, call->option ? call->unit : NULL,
+        NULL};
     const char *const *arguments = call->command != NULL ? call->command : usual;
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -103,15 +104,61 @@ bool unit_is_enabled(const char *name)
     return systemctl(&(struct call){.verb = "is-enabled", .unit = name});
 }
 
+static char *ask_systemctl(const char *const *command)
+{
+    size_t len = 0;
+    char *text = capture_output(command, -1, 0, &len);
+    if (text != NULL && len > 0 && text[len - 1] == '\n')
+        text[len - 1] = '\0';
+    return text != NULL ? text : mem_text("");
+}
+
+struct paths units_matching(const char *pattern)
+{
+    struct paths units = {0};
+    size_t capacity = 0;
+    char *text =
+        ask_systemctl((const char *[]){"systemctl", "list-units", "--full", "--plain", "--no-legend", pattern, NULL});
+    for (char *rest, *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        units.list = mem_reserve(units.list, &capacity, units.count + 1, sizeof *units.list);
+        units.list[units.count++] = mem_copy(line, strcspn(line, " "));
+    }
+    free(text);
+    return units;
+}
+
+char *unit_property(const char *name, const char *property)
+{
+    return ask_systemctl((const char *[]){"systemctl", "show", "--value", "--property", property, "--", name, NULL});
+}
+
+uint64_t unit_number(const char *name, const char *property)
+{
+    char *text = unit_property(name, property);
+    const uint64_t number = strtoull(text, NULL, 10);
+    free(text);
+    return number;
+}
+
+static int call_or_fail(struct call *call, const char *action)
+{
+    if (systemctl(call))
+        return EXIT_DONE;
+    return fail("cannot %s %s (see journalctl -u %s): %s", action, call->unit, call->unit,
+                *call->output != '\0' ? call->output : "systemctl has failed");
+}
+
+int unit_command(const char *verb, const char *option, const char *name)
+{
+    return call_or_fail(&(struct call){.verb = verb, .option = option, .unit = name, .is_interruptible = true}, verb);
+}
+
 int unit_start(struct unit *unit)
 {
-    struct call call = {.verb = "enable", .unit = unit->name, .now = true, .is_interruptible = true};
+    struct call call = {.verb = "enable", .unit = unit->name, .option = "--now", .is_interruptible = true};
     unit->is_enabled_by_us = !unit_is_enabled(unit->name);
     unit->is_started_by_us = !unit_is_active(unit->name);
-    if (systemctl(&call))
-        return EXIT_DONE;
-    return fail("cannot start %s (see journalctl -u %s): %s", unit->name, unit->name,
-                *call.output != '\0' ? call.output : "systemctl has failed");
+    return call_or_fail(&call, "start");
 }
 
 bool unit_undo(struct unit *unit)

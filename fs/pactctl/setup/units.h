@@ -3,6 +3,9 @@
 #define PACT_UNITS_H
 
 #include <stdbool.h>
+#include <stdint.h>
+
+#include "fs/pactctl/tool/pactctl.h"
 
 struct unit {
     const char *name;
@@ -18,8 +21,17 @@ int unit_start(struct unit *unit);
 /* Reverses what unit_start did, even if that failed. Returns false if the unit may still be running. */
 bool unit_undo(struct unit *unit);
 
-/* These three return EXIT_DONE, or print one line and return EXIT_FAILED. */
+/* Returns the units that match a pattern and are not inactive. Call free_paths for the result. */
+struct paths units_matching(const char *pattern);
+/* Returns a line for each value of a property, or "" if systemctl fails. The caller frees the text. */
+char *unit_property(const char *name, const char *property);
+/* Returns 0 if systemctl fails. */
+uint64_t unit_number(const char *name, const char *property);
 
+/* These return EXIT_DONE, or print one line and return EXIT_FAILED. */
+
+/* Runs a verb of systemctl, with an option or NULL. A pending SIGINT, SIGTERM or SIGHUP ends the wait. */
+int unit_command(const char *verb, const char *option, const char *name);
 /* Stops the unit if it exists and runs. */
 int unit_stop(const char *name);
 /* Disables and stops the unit. */
