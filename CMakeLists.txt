@@ -239,7 +239,7 @@ install(FILES .package/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/s
 install(CODE "set(bin [[${CMAKE_INSTALL_BINDIR}]])\nset(units [[${CMAKE_CURRENT_BINARY_DIR}/units]])
 set(sources [[${PROJECT_SOURCE_DIR}/examples/pactfs.service]] [[${PROJECT_SOURCE_DIR}/.package/pactd.service]]
     [[${PROJECT_SOURCE_DIR}/.package/pactfs-backup.service]] [[${PROJECT_SOURCE_DIR}/.package/pactfs-backup.timer]]
-    [[${PROJECT_SOURCE_DIR}/.package/pactfs-placeholder@.service]])")
+    [[${PROJECT_SOURCE_DIR}/.package/pactfs-placeholder@.service]] [[${PROJECT_SOURCE_DIR}/.package/pactfs-metrics@.service]])")
 install(CODE [[
 cmake_path(ABSOLUTE_PATH bin BASE_DIRECTORY ${CMAKE_INSTALL_PREFIX})
 foreach(source ${sources})
