@@ -96,7 +96,7 @@ run_crontab() {
     printf '#!/bin/sh\nflock -n /mnt/other/report.lock true || echo alone\n' >"$scratch/bin/make-report"
     chmod +x "$scratch/bin/make-report"
     check 'flock /mnt/pact/report.lock true' '' # The kernel may release the previous lock a moment late.
-    check "$(sed -n '/^```crontab/ { n; p }' "$root/README.md" | cut -d ' ' -f 6-)" alone
+    check "$(sed -n '/^```crontab/ { n; p }' "$root/README.md" | cut -d ' ' -f 6- | sed s,/usr/local/bin/,,)" alone
 }
 
 commands=0 PATH=$scratch/bin:$PATH
