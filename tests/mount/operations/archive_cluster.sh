@@ -11,14 +11,13 @@
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"
 
-found_cluster() { (eval "$(example cluster.md 'pactctl init' | sed 's/$/ || exit/')"); }
-begin_host() { new_host "$1" && cp "$ARCHIVE" "$WORK"/old/*.deb "$(disk "$1")/root" && boot "$1"; }
+begin_host() { cp "$ARCHIVE" "$WORK"/old/*.deb "$(disk "$1")/root" && boot "$1"; }
 make_archive "$WORK/unpacked"
 prepare_with_old_package
 check "the README has the manual's command" grep -xF "$(example install.md 'tar -xf')" "$SOURCES/README.md"
 
 echo "# from the package of 1.2.0"
-for h in 1 2 3 4; do begin_host $h; done
+for h in 1 2 3 4; do new_host $h && begin_host $h; done
 for h in 1 2 3; do follow $h install.md 'apt-get install'; done
 check "1.2.0 makes a cluster" found_cluster || finish
 check "the installer refuses the package's files" grep 'belongs to a package' <(ssh a "$(example install.md 'tar -xf') --prefix /usr" 2>&1)
@@ -43,8 +42,7 @@ done
 check "the ensemble switches" eventually status_has 1 "state version $(newest_version)"
 writer_goes_on "after the switch"
 on 4 systemctl stop writer
-shut_down 1
-boot 1
+survives_reboot "after the upgrade" 1 2 3 4
 check "after a reboot, all $(acknowledged) acknowledged writes are there" eventually has_all_writes 1
 uninstall=('/opt/a prefix/lib/pactfs/install' --uninstall)
 check "a host that runs pactfs does not uninstall" not on 4 "${uninstall[@]}"
@@ -54,7 +52,7 @@ check "that host uninstalls" on 4 "${uninstall[@]}"
 echo "# three new hosts"
 cut_power 1 2 3 4
 for h in 1 2 3; do
-    umount "$(disk $h)" && rm -r "$WORK/host-$h" && ip -n switch link delete "port$h" && ip netns delete "host$h"
+    reinstall_host $h
     begin_host $h
     follow $h install.md 'tar -xf'
 done

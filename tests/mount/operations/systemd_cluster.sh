@@ -24,8 +24,6 @@ readme_commands() {
 # manual PATTERN: prints the command of pactfs-operations(7) that matches
 manual() { grep -h -m1 -E -- "$1" "$SOURCES"/docs/{members.md,keys.md,backup.md} || echo "false # the page lacks $1"; }
 state_of() { on "$1" sh -c 'md5sum /etc/pactfs/*; systemctl show --property MainPID,UnitFileState pactd pactfs@mnt-pact' 2>&1; }
-voters() { on "$1" pactctl --json status | grep -oE '"role":"(leader|follower)","address":"10.0.0.[0-9]' | grep -o '.$' | sort | xargs; }
-have_votes() { [[ $(voters "$1") == "$*" ]]; }
 logged() { on "$1" pactctl log /app/config | tee /dev/stderr | grep -qE "$2"; }
 stage() { echo "# $SECONDS s: $1"; }
 
@@ -186,5 +184,6 @@ before=$(state_of 4)
 check "a second restore succeeds" on 4 sh -c "$restore"
 check "that restore restarts nothing" diff <(echo "$before") <(state_of 4)
 check "the writes since the first restore stay" on 4 grep -q host1 /mnt/pact/restored
+survives_reboot "after the restore" 1 4 5
 stage "the end"
 finish

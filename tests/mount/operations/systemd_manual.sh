@@ -21,6 +21,7 @@ for h in 1 2 3; do
 done
 for h in 1 2 3; do follow $h cluster.md 'enable pactfs@'; done
 check "the cluster takes a write" on 1 mkdir -p /mnt/pact/web/before
+survives_reboot "after the setup by hand" 1 2 3
 
 echo "# the upgrade, in which host 1 is rolled back once"
 upgrade() { # H PACKAGE
@@ -42,6 +43,7 @@ for h in 1 2 3; do
     follow $h upgrade.md until
 done
 check "the ensemble switches" eventually status_has 1 "state version $(newest_version)"
+survives_reboot "after the upgrade" 1 2 3
 
 echo "# units and keys"
 follow 2 systemd.md PACTFS_OPTIONS
@@ -52,4 +54,5 @@ rekey=$(example keys.md 'host rekey')
 for h in 1 2 3; do check "host $h gets its own key" on $h sh -c "$(grep 'each host' <<<"$rekey")"; done
 check "the shared key is retired" on 1 sh -c "$(grep once <<<"$rekey")"
 check "the hosts still write" on 3 mkdir /mnt/pact/after
+survives_reboot "after the change of keys" 1 2 3
 finish
