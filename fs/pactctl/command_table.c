@@ -40,13 +40,17 @@ const struct command commands[] = {
      GROUP_HOSTS, ""},
     {"host", command_host, "n",
      "revoke (NAME | --self) | prune --unseen TIME [-n] | rekey [--name NAME] | retire-shared-key [--force | --old] "
-     "[PRINCIPAL] | restart-paths UNIT",
+     "[PRINCIPAL] | status | upgrade replica [--wait TIME] | upgrade mounts [--force] | restart-paths UNIT",
      "revoke             refuse a host's key, end its sessions and free its locks\n"
      "prune              revoke the hosts that have not used their key for TIME; with -n, only list them\n"
      "rekey              give this host a key of its own, or a new key for a new replica.key\n"
      "retire-shared-key  refuse the key that the hosts of a principal have shared (default: mount)\n"
+     "status             show this host's role, and its stopped and outdated units\n"
+     "upgrade replica    restart an outdated replica when the other members are healthy\n"
+     "upgrade mounts     reload the outdated mounts\n"
      "restart-paths      restart the .path units that watch the mount of UNIT, which runs this itself\n"
-     "--force            retire the key even if a host still uses it\n"
+     "--force            retire the key even if a host still uses it; restart a mount that cannot reload\n"
+     "--wait TIME        wait this long for healthy members (default: 2m)\n"
      "--old              keep the newest key of pactctl rekey, and retire only the older keys",
      GROUP_HOSTS, "prune --unseen 30d -n"},
     {"status", command_status, "", "", "Show the epoch, and the members with their roles and zxids.", GROUP_CLUSTER,

@@ -49,6 +49,7 @@ static const struct option options[] = {
     {"force", no_argument, NULL, OF_COMMANDS},
     {"old", no_argument, NULL, OF_COMMANDS},
     {"unseen", required_argument, NULL, OF_COMMANDS},
+    {"wait", required_argument, NULL, OF_COMMANDS},
     {"delete", no_argument, NULL, OF_COMMANDS},
     {"steps", no_argument, NULL, OF_COMMANDS},
     {"to", required_argument, NULL, OF_COMMANDS},

@@ -48,6 +48,7 @@ static const struct {
     {NULL, "--to", MOMENT},
     {NULL, "--undo", "CLUSTER:ZXID[,ZXID…], as apply or revert has printed it"},
     {NULL, "--unseen", "a duration, such as 720h"},
+    {"host", "--wait", "a duration, such as 2m"},
 };
 
 /* The arguments and the result of the last call of option_next. */

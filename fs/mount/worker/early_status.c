@@ -20,7 +20,8 @@ static bool is_early_inode(uint64_t nodeid, enum control kind)
 /* The caller frees the text. */
 static char *waiting_text(enum control kind)
 {
-    return kind == CONTROL_METRICS ? metrics_without_tree() : mem_text("session 0x0\nstate connecting\nstale 1\n");
+    return kind == CONTROL_METRICS ? metrics_without_tree()
+                                   : mem_text("session 0x0\nstate connecting\nstale 1\nrelease " PACT_VERSION "\n");
 }
 
 static struct fuse_attr early_attr(enum control kind)

@@ -21,14 +21,15 @@ bool data_unit_remove(void)
     return true;
 }
 
-/* ReadWritePaths cannot open a directory that ProtectHome hides. The caller frees the text. */
+/* ReadWritePaths cannot open a directory that ProtectHome hides. systemd 247 creates the directories above a bind mount
+ * with the unit's umask, and the replica must pass them. The caller frees the text. */
 static char *drop_in_text(const char *data)
 {
     const bool is_in_home = local_path_is_in(data, "/home") || local_path_is_in(data, "/root");
     return mem_format("# pactctl derives this file from `data` in /etc/pactfs/pactd.conf.\n"
                       "[Unit]\nRequiresMountsFor=\"%s\"\n"
                       "[Service]\nEnvironment=\"DATA_DIRECTORY=%s\"\n%s=\"-%s\"\n",
-                      data, data, is_in_home ? "ProtectHome=tmpfs\nBindPaths" : "ReadWritePaths", data);
+                      data, data, is_in_home ? "ProtectHome=tmpfs\nUMask=0066\nBindPaths" : "ReadWritePaths", data);
 }
 
 static int write_drop_in(const char *data, bool *changed)

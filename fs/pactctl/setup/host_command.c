@@ -7,6 +7,8 @@
 #include "fs/pactctl/setup/host_key.h"
 #include "fs/pactctl/setup/host_paths.h"
 #include "fs/pactctl/setup/host_revoke.h"
+#include "fs/pactctl/setup/host_status.h"
+#include "fs/pactctl/setup/host_upgrade.h"
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
@@ -19,7 +21,7 @@ enum { SWITCH_MS = 2000, SWITCH_LOOK_MS = 50 };
 
 struct host_options {
     const char *name; /* NULL if the option is not given */
-    uint64_t unseen_ms;
+    uint64_t unseen_ms, wait_ms;
     char given[8]; /* the letters of the options that are given */
 };
 
@@ -170,6 +172,10 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     const char *action = count > 0 && count <= 2 ? words[0] : "", *argument = count == 2 ? words[1] : NULL;
     if (strcmp(action, "restart-paths") == 0 && has_only(options, "") && argument != NULL)
         return host_restart_paths(argument);
+    if (strcmp(action, "status") == 0 && has_only(options, "") && argument == NULL)
+        return host_status(tool);
+    if (strcmp(action, "upgrade") == 0 && has_only(options, "fw"))
+        return host_upgrade(tool, argument != NULL ? argument : "", has_option(options, 'f'), options->wait_ms);
     const char *name = argument != NULL ? argument : options->name;
     if (name != NULL && host_key_check_name(name) != EXIT_DONE)
         return EXIT_USAGE;
@@ -182,20 +188,27 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
         return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
                                  has_option(options, 'o'));
-    return usage("host takes revoke, prune, rekey, retire-shared-key or restart-paths; see pactctl help host");
+    return usage(
+        "host takes status, upgrade, revoke, prune, rekey, retire-shared-key or restart-paths; see pactctl help host");
 }
 
 int command_host(struct tool *tool, int count, char **words)
 {
-    static const struct option known[] = {{"name", required_argument, NULL, 'N'},   {"self", no_argument, NULL, 's'},
-                                          {"force", no_argument, NULL, 'f'},        {"old", no_argument, NULL, 'o'},
-                                          {"unseen", required_argument, NULL, 'u'}, {0}};
+    static const struct option known[] = {{"name", required_argument, NULL, 'N'},
+                                          {"self", no_argument, NULL, 's'},
+                                          {"force", no_argument, NULL, 'f'},
+                                          {"old", no_argument, NULL, 'o'},
+                                          {"unseen", required_argument, NULL, 'u'},
+                                          {"wait", required_argument, NULL, 'w'},
+                                          {0}};
     struct host_options options = {0};
     for (int c; (c = option_next(count, words, "+n", known)) != -1;) {
         if (c == '?')
             return usage_if(option_refusal(words[0]));
         if (c == 'u' && duration_parse(optarg, strlen(optarg), &options.unseen_ms) != ERR_OK)
             return usage("host prune: --unseen takes a duration, such as 720h");
+        if (c == 'w' && duration_parse(optarg, strlen(optarg), &options.wait_ms) != ERR_OK)
+            return usage_if(option_refusal(words[0]));
         options.name = c == 'N' ? optarg : options.name;
         if (!has_option(&options, c))
             options.given[strlen(options.given)] = (char)c;

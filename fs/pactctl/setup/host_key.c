@@ -9,6 +9,8 @@
 #include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
 
+#define PENDING_FILE "joining.key"
+
 /* --- talking to the cluster --- */
 
 /* Each step has a connection of its own, because the steps use different keys. The caller closes the tool. */
@@ -64,7 +66,12 @@ static int fail_at_cluster(const struct host_key *key, int code)
 /* The caller frees the path. */
 static char *pending_path(const struct host_key *key)
 {
-    return mem_format("%s/joining.key", key->dir->path);
+    return mem_format("%s/" PENDING_FILE, key->dir->path);
+}
+
+bool host_key_is_pending(const struct config_dir *dir)
+{
+    return faccessat(dir->fd, PENDING_FILE, F_OK, 0) == 0;
 }
 
 /* Reads a key file into key->content and key->keys. Returns false if the file is missing or is no key. */

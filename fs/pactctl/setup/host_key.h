@@ -54,6 +54,8 @@ int host_key_give_up_copy(struct host_key *key);
 /* Call it when mount.key has the key. It tells the cluster the host's member (0 for none), and has running mounts
  * change to the key. Returns an exit code. */
 int host_key_announce(struct host_key *key, uint32_t replica);
+/* Returns whether joining.key exists. */
+bool host_key_is_pending(const struct config_dir *dir);
 /* Deletes joining.key. */
 void host_key_finish(const struct host_key *key);
 /* Revokes the host's own key. Returns ERR_OK or an error code, and prints nothing. */

@@ -49,6 +49,19 @@ on "$odd" init 127.0.0.9 >"$WORK/odd"
 eval "$(grep '^pactd' "$WORK/odd")" 2>>"$WORK/pactd.log"
 check "a directory with an odd name is quoted in the commands and in pactd.conf" eventually on "$odd" health
 gives "-j" '1 False 3' json 'j["id"], j["started"], len(j["commands"])' < <(on ipv6 -j init ::1)
+gives "a repeated init reports no change" False json 'j["changed"]' < <(on ipv6 -j init ::1)
+gives "a first init reports a change" True json 'j["changed"]' < <(on first -j init 127.0.0.2)
+
+echo "# host status and host upgrade"
+mkdir client joining && cp a/mount.key client && cp a/mount.key joining/joining.key
+for case in a:replica client:client missing:unused old:incomplete joining:incomplete; do
+    gives "the role of $case" "${case#*:}" json 'j["role"]' < <(on "${case%:*}" -j host status)
+done
+refuses 1 "needs systemd" on a host upgrade replica --wait 1s
+refuses 2 "takes either" on a host upgrade replica --force
+refuses 2 "takes either" on a host upgrade
+refuses 2 "takes a duration" on a host upgrade replica --wait soon
+refuses 2 "the unit of a mount" on a host restart-paths cron.service
 
 echo "# a killed init"
 on killed init 127.0.0.2 >/dev/null
