@@ -1,0 +1,55 @@
+---
+- name: Configure a new replica
+  ansible.builtin.include_tasks: settings.yml
+  when: pactfs_settings | length > 0 and pactfs_role == 'replica' and pactfs_host.role != 'replica'
+
+# A mount's start lasts until a majority of the replicas runs.
+- name: Start the stopped units
+  ansible.builtin.systemd:
+    name: "{{ item }}"
+    enabled: true
+    state: started
+    no_block: true
+  loop: "{{ pactfs_host.stopped }}"
+
+# A host that is down, or that this run leaves out, may belong to a cluster.
+- name: Found the cluster if every host of the inventory is unused
+  ansible.builtin.command: "{{ pactfs_ctl }} init {{ pactfs_address | quote }}"
+  when:
+    - inventory_hostname == groups.pactfs_replicas[0]
+    - pactfs_all_hosts is subset(ansible_play_batch)
+    - pactfs_all_hosts | map('extract', hostvars, ['pactfs_host', 'role']) | unique == ['unused']
+  register: pactfs_init
+  changed_when: pactfs_init.rc == 0 and (pactfs_init.stdout | from_json).changed
+
+- name: Ask the replicas for their cluster
+  ansible.builtin.shell: >-
+    test -e /etc/pactfs/replica.key &&
+    timeout {{ pactfs_wait }} sh -c 'until {{ pactfs_ctl }} health >/dev/null; do sleep 1; done' &&
+    {{ pactfs_ctl }} status
+  delegate_to: "{{ item }}"
+  loop: "{{ groups.pactfs_replicas }}"
+  run_once: true
+  ignore_unreachable: true
+  register: pactfs_answers
+  changed_when: false
+  failed_when: false
+
+- name: Note the replicas that can invite
+  vars:
+    pactfs_healthy: "{{ pactfs_answers.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) }}"
+  ansible.builtin.set_fact:
+    pactfs_inviters: "{{ pactfs_healthy | map(attribute='item') }}"
+    pactfs_clusters: "{{ pactfs_healthy | map(attribute='stdout') | map('from_json') | map(attribute='cluster') | unique }}"
+  run_once: true
+
+- name: Stop unless exactly one cluster runs
+  ansible.builtin.fail:
+    msg: >-
+      The replicas have {{ pactfs_clusters | length }} working clusters. A cluster is founded only if every host of the inventory
+      takes part in the run, and is unused. See pactctl host status and pactctl status.
+  when: pactfs_clusters | length != 1
+
+- name: Join the new hosts
+  ansible.builtin.include_tasks: join.yml
+  when: pactfs_init is skipped and pactfs_host.role not in [pactfs_role, 'replica']

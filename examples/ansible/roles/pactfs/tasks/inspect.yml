@@ -1,0 +1,43 @@
+---
+- name: Check the variables
+  ansible.builtin.assert:
+    that:
+      - pactfs_file | default('') is search('[.](deb|tar[.]xz)$')
+      - pactfs_role == 'client' or pactfs_address is defined
+      - pactfs_wait | string is match('[1-9][0-9]*[smh]$')
+    fail_msg: pactfs_file must name the archive or the package, each replica needs pactfs_address, and pactfs_wait needs s, m or h.
+    quiet: true
+
+- name: Compare the release with the installed one
+  ansible.builtin.copy:
+    src: "{{ pactfs_file }}"
+    dest: "{{ pactfs_directory }}/installed"
+    mode: "0644"
+  check_mode: true
+  diff: false
+  register: pactfs_release
+
+# The status is 0 for a running unit, 3 for a stopped one, and 4 if pactfs is not installed.
+- name: Look at the replica's unit
+  ansible.builtin.command: systemctl status --lines=0 pactd.service
+  register: pactfs_unit
+  check_mode: false
+  changed_when: false
+  failed_when: pactfs_unit.rc not in [0, 3, 4]
+
+# This fails before the first installation, and with a release before 1.4.0.
+- name: Ask for the host's status
+  ansible.builtin.command: "{{ pactfs_ctl }} host status"
+  register: pactfs_status
+  check_mode: false
+  changed_when: false
+  failed_when: pactfs_status.rc == 1
+
+- name: Note what the host needs
+  vars:
+    pactfs_found: "{{ pactfs_status.stdout | default('{}', true) | from_json }}"
+    pactfs_differs: "{{ pactfs_release.changed or pactfs_status.rc != 0 }}"
+  ansible.builtin.set_fact:
+    pactfs_host: "{{ pactfs_found }}"
+    pactfs_needs_install: "{{ pactfs_differs }}"
+    pactfs_needs_restart: "{{ pactfs_unit.rc == 0 and (pactfs_differs or 'pactd.service' in pactfs_found.outdated) }}"

@@ -1,0 +1,17 @@
+---
+- name: Write the settings
+  ansible.builtin.lineinfile:
+    path: /etc/pactfs/pactd.conf
+    regexp: "^{{ item.key }} *="
+    line: "{{ item.key }} = {{ item.value }}"
+  loop: "{{ pactfs_settings | dict2items }}"
+
+# The settings can name a disk that has kept its data through a reinstallation.
+- name: Ask for the host's status with the settings
+  ansible.builtin.command: "{{ pactfs_ctl }} host status"
+  register: pactfs_configured
+  changed_when: false
+
+- name: Note that status
+  ansible.builtin.set_fact:
+    pactfs_host: "{{ pactfs_configured.stdout | from_json }}"

@@ -1,0 +1,7 @@
+---
+- name: Set up or upgrade a pactfs cluster
+  hosts: pactfs_replicas:pactfs_clients
+  become: true
+  gather_facts: false
+  roles:
+    - pactfs
