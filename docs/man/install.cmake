@@ -35,7 +35,7 @@ foreach(directory examples fs proto replica tests tests/bench tests/legacy)
   file(GLOB pages ${directory}/*.md ${directory}/*.svg)
   install(FILES ${pages} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${directory})
 endforeach()
-install(DIRECTORY examples/container examples/kubernetes examples/monitoring examples/systemd DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY examples/ansible examples/container examples/kubernetes examples/monitoring examples/systemd DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 # Each recipe is also the command pactfs-NAME, in an installation and in the build directory. The prefix avoids the names of
 # other programs, such as Debian's barrier. The installed command is a copy, because minimal systems leave share/doc out.
