@@ -11,6 +11,7 @@
 #include "fs/mount/events/ghost_pause.h"
 #include "fs/mount/files/closes.h"
 #include "fs/mount/files/handle_carry.h"
+#include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/txn/txn_file.h"
@@ -23,6 +24,7 @@
 
 enum {
     LOOK_US = 500,
+    GHOSTS_FINISH_MS = 1000,
     ATTEMPT_MS = 50, /* An attempt gets this time, and four round trips. The mount then serves for this time. */
 };
 
@@ -32,7 +34,7 @@ static void sleep_us(long us)
 }
 
 /* Sleeps for a moment. Returns false if the time is up. */
-static bool look_again(uint64_t until_ms)
+static bool doze_before(uint64_t until_ms)
 {
     sleep_us(LOOK_US);
     return clock_ms() < until_ms;
@@ -53,6 +55,7 @@ static int export_worker(struct serving *serving)
     txn_files_export(checkpoint);
     templates_export(mount->templates, checkpoint);
     backups_export(mount->backups, checkpoint);
+    routes_export(mount->routes, checkpoint);
     inflow_export(serving->inflow, checkpoint);
     ghosts_export(mount->ghosts, checkpoint);
     return checkpoint_close(checkpoint);
@@ -68,6 +71,7 @@ void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool sessi
     txn_files_import(checkpoint);
     templates_import(mount->templates, checkpoint);
     backups_import(mount->backups, checkpoint);
+    routes_import(mount->routes, checkpoint);
     inflow_import(((struct serving *)mount)->inflow, checkpoint);
 }
 
@@ -86,7 +90,7 @@ static bool rest_client(struct serving *serving, uint64_t until_ms)
     atomic_store(&serving->drain.client, CLIENT_THREAD_ASKED);
     client_wake_idle(serving->mount.client);
     while (atomic_load(&serving->drain.client) != CLIENT_THREAD_RESTS)
-        if (!look_again(until_ms))
+        if (!doze_before(until_ms))
             return false;
     return true;
 }
@@ -105,7 +109,7 @@ static bool reaches_majority(struct serving *serving, uint64_t until_ms)
     atomic_fetch_add(&drain->syncs, 1);
     client_sync(serving->mount.client, note_synced, drain);
     while (atomic_load(&drain->syncs))
-        if (!look_again(until_ms))
+        if (!doze_before(until_ms))
             return false;
     return atomic_load(&drain->sync_code) == ERR_OK && atomic_load(&serving->mount.own_session);
 }
@@ -146,20 +150,28 @@ static bool come_to_rest(struct serving *serving, uint64_t until_ms)
     written_pause(files_lock(mount));
     files_unlock(mount);
     while (!try_rest(serving, until_ms))
-        if (locks_expect_restart(mount->locks) || !look_again(until_ms))
+        if (locks_expect_restart(mount->locks) || !doze_before(until_ms))
             return false;
     /* The next worker would take the removal of a dead owner's node for a local call, which needs no event. */
     return !ghosts_work(mount->ghosts) || !owners_removed_after(mount, atomic_load(&mount->handover->announced));
 }
 
-static void serve_again(struct serving *serving)
+static void resume_ghosts(struct serving *serving)
 {
-    struct mount *mount = &serving->mount;
+    atomic_store(&serving->backlog.is_held, false);
+    ghosts_resume(serving->mount.ghosts);
+    client_wake_idle(serving->mount.client);
+}
+
+void drain_resume(struct mount *mount)
+{
+    struct serving *serving = (struct serving *)mount;
     atomic_store(&serving->drain.client, CLIENT_THREAD_RUNS);
     files_resume(mount);
     locks_resume(mount->locks);
+    routes_resume(mount->routes);
     inflow_resume(serving->inflow);
-    ghosts_resume(mount->ghosts);
+    resume_ghosts(serving);
 }
 
 static int blame_process(int code, pid_t thread, const char *reason, char *text, size_t text_len)
@@ -185,13 +197,17 @@ static int check_exportable(struct mount *mount, char *text, size_t text_len)
     return ERR_OK;
 }
 
-static bool pause_ghosts(struct ghosts *ghosts, uint64_t until_ms)
+/* If other hosts write without pause, the ghosts finish only when the new changes are kept from them. */
+static bool pause_ghosts(struct serving *serving)
 {
-    while (!ghosts_pause(ghosts))
-        if (!look_again(until_ms)) {
-            ghosts_resume(ghosts);
+    const uint64_t began_ms = clock_ms();
+    while (!ghosts_pause(serving->mount.ghosts)) {
+        atomic_store(&serving->backlog.is_held, clock_ms() >= began_ms + GHOSTS_FINISH_MS);
+        if (!doze_before(began_ms + MOUNT_DRAIN_MS)) {
+            resume_ghosts(serving);
             return false;
         }
+    }
     return true;
 }
 
@@ -217,7 +233,7 @@ static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *te
     if (!reaches_majority(serving, began_ms + MOUNT_DRAIN_MS / 2))
         return error_say(ERR_NO_QUORUM, text, text_len, "the mount reaches no majority of the replicas");
     patience_ms += 4 * (clock_ms() - began_ms);
-    if (!pause_ghosts(mount->ghosts, clock_ms() + MOUNT_DRAIN_MS / 10))
+    if (!pause_ghosts(serving))
         return error_say(ERR_BUSY, text, text_len, "the mount is behind with the events for other hosts' changes");
     if (come_to_rest(serving, clock_ms() + patience_ms))
         code = leave_checkpoint(serving, text, text_len);
@@ -225,7 +241,7 @@ static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *te
         code = blame_process(ERR_BUSY, inflow_unanswered(serving->inflow).thread, "has a call that does not end", text,
                              text_len);
     if (code != ERR_OK)
-        serve_again(serving);
+        drain_resume(mount);
     return code;
 }
 
