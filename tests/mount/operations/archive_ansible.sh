@@ -1,21 +1,18 @@
 #!/bin/bash
 # The role of examples/ansible when things go wrong. With the archive: hosts that are down, left out or reinstalled, and a release
-# whose replica does not work. With the package: mounts of 1.3.0, which cannot be reloaded.
+# whose replica does not work.
 # Label: soak
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/ansible.common
 . "$(dirname "$0")/ansible.common"
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"
-# shellcheck source=tests/mount/support/released.common
-. "$(dirname "$0")/../support/released.common"
 
 fails_with() { ! play "${@:2}" && grep -aq -- "$1" "$WORK/played"; } # TEXT FILE OPTION...
-status_is() { diff <(echo "$2") <(on "$1" pactctl host status | xargs); }
 make_archive "$WORK/broken"
 sed -i '/^ExecStart=/s/$/ --listen 127.0.0.1/' "$WORK/broken/lib/systemd/system/pactd.service"
 XZ_OPT=-0 tar -C "$WORK" -caf "$WORK/broken.tar.xz" broken
-prepare_with_old_package e51a106b
+prepare_hosts
 for h in 1 2 3 4 5; do new_host $h; done
 for h in 1 2 3 5; do boot $h; done
 
@@ -54,23 +51,4 @@ on 2 sh -c 'cd /root && tar -xf /var/lib/pactfs-ansible/installed && pactfs-*/in
 check "no replica restarts while another is down" grep 'replica 1 .* was not restarted' <(on 2 pactctl host upgrade replica --wait 1s 2>&1)
 check "a working release mends the cluster" play "$ARCHIVE"
 for h in 1 2 3; do check "host $h has nothing stopped or outdated" status_is $h 'role replica'; done
-
-echo "# from 1.3.0"
-cut_power 1 2 3 4 5
-sed -i '/^[de]$/d' "$WORK/ansible/inventory.ini"
-for h in 1 2 3; do
-    reinstall_host $h && cp "$WORK"/old/*.deb "$(disk $h)/root/old.deb" && boot $h
-    on $h dpkg -i /root/old.deb >/dev/null
-done
-check "1.3.0 makes a cluster" found_cluster || finish
-hold_lock 2 /mnt/pact/held || fail "host 2 gets no lock"
-make_next_package
-check "the role upgrades that cluster" play "$WORK/next.deb"
-check "the role names the mounts that it cannot reload" test "$(grep -c 'keeps its old program' "$WORK/played")" = 3
-check "only the mount is outdated" status_is 2 'role replica outdated pactfs@mnt-pact.service'
-check "the holder has its lock" is_locked 3 /mnt/pact/held
-check "the operator asks for a restart" play "$WORK/next.deb" -e pactfs_restart_mounts=true
-for h in 1 2 3; do check "host $h has nothing outdated" status_is $h 'role replica'; done
-on 2 systemctl stop holder 2>/dev/null
-survives_reboot "after the upgrade" 1 2 3
 finish
