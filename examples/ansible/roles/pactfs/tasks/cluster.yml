@@ -31,6 +31,7 @@
   loop: "{{ groups.pactfs_replicas }}"
   run_once: true
   ignore_unreachable: true
+  ignore_errors: true # Otherwise run_once ends the play at a replica that is down.
   register: pactfs_answers
   changed_when: false
   failed_when: false
