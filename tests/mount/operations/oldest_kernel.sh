@@ -5,5 +5,5 @@
 # shellcheck source=tests/mount/operations/guest.common
 . "$(dirname "$0")/guest.common"
 prepare_guest bullseye
-check_guest "${1:-^mount[.](kernel_lacks|written_files|fence_writers|orphans|fanotify|reload_kinds)$}"
+check_guest "${1:-^mount[.](kernel_lacks|written_files|fence_writers|orphans|fanotify|reload)$}"
 finish
