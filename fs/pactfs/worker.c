@@ -209,7 +209,7 @@ static int prepare_process(const struct options *options)
     return signalfd(-1, &awaited, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-int work(struct options *options, int control)
+static int run_as_worker(struct options *options, int control)
 {
     struct embedded *embedded = NULL;
     struct mount *mount = NULL;
@@ -222,7 +222,6 @@ int work(struct options *options, int control)
     options->mount.arg = options;
     options->mount.attach = ask_for_device;
     const int signals = prepare_process(options);
-    heap_trimmer_start(HEAPS_SHARED);
     int code = descriptors_allow(text, sizeof text);
     if (code == ERR_OK && signals < 0)
         code = ERR_TOO_MANY;
@@ -249,6 +248,12 @@ int work(struct options *options, int control)
     if (send(supervisor, end, sizeof end, MSG_NOSIGNAL) < 0)
         log_line("the supervisor has gone: %s", strerror(errno));
     return end[1];
+}
+
+int work(struct options *options, int control)
+{
+    heap_trimmer_start(HEAPS_SHARED);
+    return run_as_worker(options, control);
 }
 
 /* --- a reload's candidate --- */
@@ -282,6 +287,7 @@ int work_as_candidate(struct options *options, const struct inheritance *inherit
     char word = 0, text[512];
     supervisor = inheritance->fds[FD_CONTROL];
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* The execution of a file with capabilities has cleared this setting. */
+    heap_trimmer_start(HEAPS_SHARED);
     if (!options->directory && contact_replica(options, text, sizeof text) != ERR_OK) {
         fprintf(stderr, "%s\n", text);
         return STATUS_FAILED;
@@ -292,5 +298,5 @@ int work_as_candidate(struct options *options, const struct inheritance *inherit
     if (!say(SAY_READY) || recv(supervisor, &word, 1, 0) != 1 || word != SAY_START)
         return STATUS_FAILED;
     options->mount.in_use = options->mount.is_on_trial = true;
-    return work(options, supervisor);
+    return run_as_worker(options, supervisor);
 }

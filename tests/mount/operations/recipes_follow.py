@@ -223,6 +223,7 @@ COLUMNS = [
     Column('a replaced directory', replace_directory, 'place vote'),
     Column('a restarted mount', restart_mount, 'place'),
     Column('a restarted mount under the working directory', restart_mount, 'place', is_relative=True),
+    Column('a reloaded mount', lambda scene: subprocess.run(['pactfs', '--reload', scene.a], capture_output=True, check=True)),
     Column('a killed mount', kill_mount, 'place'),
     Column('a mount that stays away', lambda scene: scene.stop('a'), 'place vote path', lambda scene: scene.mount('a')),
     Column('a mount that stays dead', lambda scene: scene.stop('a', signal.SIGKILL), 'place vote path render', lambda scene: scene.mount('a')),

@@ -56,9 +56,13 @@ for column in job_dies recipe_dies entry_is_removed; do
     each_cell start_cell
     each_cell $column 2>/dev/null
 done
-echo "# the mount is killed"
+echo "# the mount is reloaded, and then killed"
 column=mount
 each_cell start_cell
+check "the mount is reloaded" pactfs --reload "$a"
+runs_on() { check "$recipe: the entry stays" is_listed && check "  and the job runs on" not has_exited "${job_pids[row]}"; }
+sync "$b"
+each_cell runs_on
 kill_hard "$(mount_pid "$a")"
 start_mount "$a"
 sync "$b"
