@@ -420,4 +420,7 @@ void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct 
         session_taken(zk, &entry->request.take_session, result);
     else if (entry->request.kind == OP_CLOSE_SESSION && changes_have(&zk->replica->changes, CHANGE_SESSION_CLOSE))
         session_ended(zk, entry->request.close_session.session);
+    else if (entry->request.kind == OP_CREDENTIAL && entry->request.credential.action == CREDENTIAL_END_SESSION &&
+             result->code == ERR_OK && !result->none)
+        session_ended(zk, entry->request.credential.session);
 }

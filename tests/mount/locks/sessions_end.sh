@@ -62,4 +62,20 @@ status_is 0 ctl sessions end "$(printf %#x "$(ctl -j stat '/lock/*' | jq .epheme
 check "the client has been told" grep -q doubts client.out
 gives "its entry is gone" "" ctl ls /lock
 kill $!
+
+echo "# a ZooKeeper client with large writes in flight"
+python3 -uc '
+from kazoo.client import KazooClient
+zk = KazooClient("127.0.0.1:2181", timeout=60)
+zk.start(60)
+zk.create("/state")
+print(hex(zk.client_id[0]))
+while True:
+    zk.set("/state", bytes(600000))' >writer.out 2>/dev/null &
+writer=$!
+eventually test -s writer.out || fail "the client does not write"
+pactctl -s "$SERVERS" sessions end "$(<writer.out)" &
+PATIENCE=20 check "the client is disconnected long before its lease runs out" eventually has_exited $writer
+check "its replica takes another client's large write" \
+    pactctl -s "127.0.0.1:${CLIENT_PORTS[dead]}" create /large - < <(noise 8000)
 finish
