@@ -10,19 +10,31 @@ enum {
 
 struct zk_lease zk_lease_new(uint32_t timeout_ms, uint64_t asked_ms, uint64_t now_ms)
 {
-    return (struct zk_lease){timeout_ms, asked_ms, asked_ms, now_ms, now_ms};
+    return (struct zk_lease){timeout_ms, asked_ms, asked_ms, now_ms, now_ms, now_ms};
 }
 
 bool zk_lease_is_unconfirmed(const struct zk_lease *lease)
 {
-    return lease->timeout_ms != 0 && lease->spoke_ms > lease->confirmed_ms;
+    return lease->timeout_ms != 0 && lease->wanted_ms > lease->confirmed_ms;
+}
+
+static void want_report(struct zk_lease *lease, uint64_t now_ms)
+{
+    if (!zk_lease_is_unconfirmed(lease))
+        lease->doubted_ms = now_ms;
+    lease->wanted_ms = now_ms;
 }
 
 void zk_lease_hear(struct zk_lease *lease, uint64_t now_ms)
 {
-    if (!zk_lease_is_unconfirmed(lease))
-        lease->doubted_ms = now_ms;
     lease->spoke_ms = now_ms;
+    want_report(lease, now_ms);
+}
+
+void zk_lease_hold_event(struct zk_lease *lease, uint64_t now_ms)
+{
+    if (!zk_lease_is_unconfirmed(lease) && now_ms < lease->spoke_ms + lease->timeout_ms)
+        want_report(lease, now_ms);
 }
 
 void zk_lease_confirm(struct zk_lease *lease, uint64_t reported_ms)

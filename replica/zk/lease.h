@@ -10,6 +10,13 @@
  *     not warn every client: kazoo looks at no clock while it has requests to send.
  *  3. Nothing but a confirmation lengthens these times.
  *
+ * A client that runs may be silent for longer than a third of its timeout, so output can cause a report too.
+ *
+ *  4. A reply counts as if the client had spoken. The C library sends no ping while it waits for a reply.
+ *  5. An event that rule 1 holds back causes a report only if the session has no ephemerals, and only within one
+ * timeout after the client has spoken. kazoo and Node's client put off their ping at each event. Such a client cannot
+ * be told from a dead one, whose ephemerals must go on time.
+ *
  * The code is pure. Times are milliseconds of a clock that also runs while the machine is suspended. */
 #ifndef PACT_ZK_LEASE_H
 #define PACT_ZK_LEASE_H
@@ -23,15 +30,18 @@ struct zk_lease {
     uint64_t confirmed_ms; /* when the last confirmed report was sent */
     uint64_t reported_ms;  /* when the last report was sent */
     uint64_t spoke_ms;     /* when the client was last heard */
-    uint64_t doubted_ms;   /* when the client spoke after a time in which all was confirmed */
+    uint64_t wanted_ms;    /* when there last was a reason for a report */
+    uint64_t doubted_ms;   /* when the first such reason came after a time in which all was confirmed */
 };
 
 /* `asked_ms` is no later than the request to create or take the session, which counts as the first report. */
 struct zk_lease zk_lease_new(uint32_t timeout_ms, uint64_t asked_ms, uint64_t now_ms);
 void zk_lease_hear(struct zk_lease *lease, uint64_t now_ms);
+/* Notes that rule 1 holds back an event for a session without ephemerals. */
+void zk_lease_hold_event(struct zk_lease *lease, uint64_t now_ms);
 void zk_lease_confirm(struct zk_lease *lease, uint64_t reported_ms);
 
-/* Returns whether the client has spoken after the last confirmed report. */
+/* Returns whether there was a reason for a report after the last confirmed report. */
 bool zk_lease_is_unconfirmed(const struct zk_lease *lease);
 /* Returns whether the session must be reported now. The caller then sets `reported_ms`. */
 bool zk_lease_needs_report(const struct zk_lease *lease, uint64_t now_ms);

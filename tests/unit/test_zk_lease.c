@@ -71,6 +71,21 @@ static void test_a_silent_client_keeps_its_connection(void **unused)
     assert_false(zk_lease_ends_connection(&none, START_MS));
 }
 
+static void test_events_keep_no_dead_session_for_ever(void **unused)
+{
+    struct zk_lease lease = zk_lease_new(6000, START_MS, START_MS);
+    (void)unused;
+    for (uint64_t now_ms = START_MS + 2000; now_ms < START_MS + 6000; now_ms += 2000) {
+        assert_false(zk_lease_lets_send(&lease, now_ms));
+        zk_lease_hold_event(&lease, now_ms);
+        assert_true(zk_lease_needs_report(&lease, now_ms));
+        zk_lease_confirm(&lease, now_ms);
+        assert_true(zk_lease_lets_send(&lease, now_ms));
+    }
+    zk_lease_hold_event(&lease, START_MS + 6000);
+    assert_false(zk_lease_needs_report(&lease, START_MS + 6000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -78,6 +93,7 @@ int main(void)
         cmocka_unit_test(test_a_client_that_runs_is_warned_in_time),
         cmocka_unit_test(test_a_confirmation_counts_from_its_report),
         cmocka_unit_test(test_a_silent_client_keeps_its_connection),
+        cmocka_unit_test(test_events_keep_no_dead_session_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

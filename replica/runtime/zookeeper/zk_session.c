@@ -359,6 +359,15 @@ static void ask_client_again(struct replica *replica, struct intake_lane *lane)
     zk_session_resend(lane->owner);
 }
 
+/* Taking a session over needs the disks, and the session must not expire while its client waits for them. */
+static void report_returning(struct zk *zk, const struct zk_link *link)
+{
+    struct session_info info;
+    if (state_session(zk->replica->state, link->session, &info) && info.client &&
+        session_has_secret(&info, link->password))
+        zk->host.report(zk, &link->session, 1, clock_boot_ms());
+}
+
 void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect)
 {
     static const struct intake_calls calls = {submit_for_client, ask_client_again};
@@ -380,6 +389,7 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
     zk_client_set_data(client, link);
     if (!replica_is_alone(zk->replica, clock_ms()) || zk_is_founding(zk)) {
         link->ticket = zk->host.ask_level(zk);
+        report_returning(zk, link);
     } else if (connect->read_only && zk_is_read_only(zk)) {
         begin_read_only(zk, link);
     } else {

@@ -63,6 +63,7 @@ struct zk_client {
     enum client_state state;
     struct holder holder;
     struct zk_lease lease;
+    uint64_t replies; /* queue.counts.answered, as far as the lease knows */
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
     bool awaits_check;     /* The client is in port.unchecked, or its token is being checked. */

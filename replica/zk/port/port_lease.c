@@ -3,11 +3,34 @@
 #include "replica/zk/port/port_internal.h"
 #include "replica/zk/refusal.h"
 
+static bool has_ephemerals(const struct zk_client *client)
+{
+    const struct zk_host *host = client->port->common.host;
+    struct session_info info;
+    return state_session(host->state(host->arg), client->queue.session, &info) && info.ephemerals > 0;
+}
+
+/* Keeps rules 4 and 5 of lease.h. */
+static void note_output(struct zk_client *client, uint64_t now_ms)
+{
+    const struct zk_queue *queue = &client->queue;
+    if (queue->ended || client->hung_up || queue->output.len == 0)
+        return;
+    if (client->replies != queue->counts.answered)
+        zk_lease_hear(&client->lease, now_ms);
+    else if (!zk_lease_lets_send(&client->lease, now_ms) && !has_ephemerals(client))
+        zk_lease_hold_event(&client->lease, now_ms);
+    client->replies = queue->counts.answered;
+}
+
 /* A client that has asked to close its session no longer trusts that session, and nobody could confirm it. */
 bool zk_client_may_send(struct zk_client *client)
 {
     const uint64_t now_ms = clock_boot_ms();
-    if (client->state != CONNECTED || zk_queue_is_closing(&client->queue) || zk_lease_lets_send(&client->lease, now_ms))
+    if (client->state != CONNECTED || zk_queue_is_closing(&client->queue))
+        return true;
+    note_output(client, now_ms);
+    if (zk_lease_lets_send(&client->lease, now_ms))
         return true;
     client->port->reports_soon |= zk_lease_needs_report(&client->lease, now_ms);
     return false;
