@@ -18,6 +18,7 @@
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/loop/report_applied.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/runtime/zookeeper/zk.h"
 #include "replica/state/apply/apply.h"
 
 enum {
@@ -393,8 +394,10 @@ void ensemble_look(struct replica *replica, uint64_t now_ms)
     members_tick(replica, now_ms);
     if (replica->serving)
         see_own_name(replica);
-    if (replica_is_alone(replica, now_ms) || members_left(replica))
+    if (replica_is_alone(replica, now_ms) || members_left(replica)) {
         attach_send_away(replica);
+        zk_lacks_leader(replica, now_ms);
+    }
     status_look(replica, replica_is_alone(replica, now_ms));
     peers_send_status(replica);
     if (replica->serving && zab_role(replica->ensemble.zab) == ZAB_FOLLOWING)

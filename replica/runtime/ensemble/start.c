@@ -20,6 +20,7 @@
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/mounts/views.h"
+#include "replica/runtime/zookeeper/zk.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/load/loader.h"
 
@@ -299,6 +300,7 @@ void start_release_state(struct replica *replica)
     checkpoint_stop(replica);
     views_end_reading(replica);
     attach_send_away(replica); /* their streams read the old tree */
+    zk_send_away(replica);
 }
 
 int start_again(struct replica *replica, char *text, size_t text_len)

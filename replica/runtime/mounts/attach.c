@@ -403,7 +403,6 @@ void attach_send_away(struct replica *replica)
 {
     struct attachment *attachment;
     attachment_wake_all(replica);
-    zk_send_away(replica);
     DL_FOREACH(replica->mounts.attachments, attachment)
     {
         pending_queries_send_away(replica, attachment);

@@ -29,7 +29,7 @@ void attach_resend(struct replica *replica);
 void attach_new_leader(struct replica *replica);
 /* Refuses the mounts that do not know the new state version, since they can no longer apply entries. */
 void attach_new_version(struct replica *replica);
-/* Disconnects the clients, for example when this replica has long had no leader. Another replica may have one. */
+/* Disconnects the mounts, for example when this replica has long had no leader. Another replica may have one. */
 void attach_send_away(struct replica *replica);
 /*
  * Streams to all attachments, and frees those whose link is down. Returns true if more may be left for another turn. It

@@ -250,6 +250,20 @@ void zk_send_away(struct replica *replica)
         zk_port_send_away(replica->zookeeper.server->port);
 }
 
+/* A program gives up its locks at a disconnect, so its client waits for the next leader while the lease lasts. A
+ * replica with a full disk takes part in no election. A long session should not wait longer than a mount's call does.
+ */
+void zk_lacks_leader(struct replica *replica, uint64_t now_ms)
+{
+    struct zk *zk = replica->zookeeper.server;
+    if (!zk || zk_is_founding(zk))
+        return;
+    if (members_left(replica) || replica->full || now_ms >= replica->ensemble.alone_ms + DEFAULT_OP_TIMEOUT_MS)
+        zk_send_away(replica);
+    else
+        zk_sessions_lack_leader(zk);
+}
+
 /* --- the port --- */
 
 void zk_tell(struct replica *replica)

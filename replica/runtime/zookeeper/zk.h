@@ -35,6 +35,9 @@ void zk_stand_in(struct replica *replica); /* As zk_port_stand_in. */
 void zk_resend(struct replica *replica);
 /* Disconnects the clients, because another replica may have a leader or a complete state. */
 void zk_send_away(struct replica *replica);
+/* Call it at every tick while the replica is alone or removed. It disconnects the clients that gain nothing by waiting.
+ */
+void zk_lacks_leader(struct replica *replica, uint64_t now_ms);
 
 /* Fills in the metrics of the replica and its clients. */
 void zk_figures(const struct replica *replica, struct words_figures *figures);

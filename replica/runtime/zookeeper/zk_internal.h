@@ -30,7 +30,8 @@ struct zk_link {
     uint64_t ticket;  /* LINK_ASKING */
     uint64_t session; /* 0: a new one */
     uint64_t principal;
-    bool needs_sasl;        /* `principal` is that of the session, and the connection has yet to prove it. */
+    bool needs_sasl; /* `principal` is that of the session, and the connection has yet to prove it. */
+    bool accepts_read_only;
     struct zk_seats *seats; /* the counter that includes it, or NULL */
     uint64_t seen;          /* the newest zxid that the client knows */
     uint32_t timeout_ms;
@@ -94,6 +95,8 @@ bool zk_is_read_only(const struct zk *zk);
 bool zk_is_founding(const struct zk *zk);
 /* Disconnects the clients in read-only mode. Call it before the state changes for them. They get no events. */
 void zk_sessions_dismiss_guests(struct zk *zk);
+/* Disconnects the clients that wait for a session, and those that can return in read-only mode. */
+void zk_sessions_lack_leader(struct zk *zk);
 /* Runs after each apply, and handles sessions that were created, taken over or closed. */
 void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct result *result);
 

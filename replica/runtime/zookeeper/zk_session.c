@@ -252,6 +252,29 @@ void zk_sessions_dismiss_guests(struct zk *zk)
     }
 }
 
+static void dismiss_without_leader(struct zk *zk, struct zk_link *link)
+{
+    refusal_log(zk_client_queue(link->client), "the connection is refused: this replica has no leader");
+    link_dismiss(zk, link);
+}
+
+void zk_sessions_lack_leader(struct zk *zk)
+{
+    struct zk_link *link, *next;
+    DL_FOREACH_SAFE(zk->asking, link, next)
+    dismiss_without_leader(zk, link);
+    DL_FOREACH_SAFE(zk->waiting, link, next)
+    {
+        if (link->stage == LINK_CREATING || link->stage == LINK_TAKING)
+            dismiss_without_leader(zk, link);
+    }
+    HASH_ITER(hh, zk->by_session, link, next)
+    {
+        if (link->accepts_read_only)
+            dismiss_without_leader(zk, link);
+    }
+}
+
 /* --- after apply --- */
 
 static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
@@ -377,6 +400,7 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
     link->lane = intake_lane_new(&zk->replica->intake, &calls, link);
     link->stage = LINK_ASKING;
     link->session = (uint64_t)connect->session;
+    link->accepts_read_only = connect->read_only;
     link->seen = connect->seen_zxid > 0 ? (uint64_t)connect->seen_zxid : 0;
     link->timeout_ms = clamp_timeout(zk, connect->timeout_ms);
     randombytes_buf(link->nonce, sizeof link->nonce);
@@ -393,8 +417,7 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
     } else if (connect->read_only && zk_is_read_only(zk)) {
         begin_read_only(zk, link);
     } else {
-        refusal_log(zk_client_queue(client), "the connection is refused: this replica has no leader");
-        link_dismiss(zk, link);
+        dismiss_without_leader(zk, link);
     }
 }
 
