@@ -39,19 +39,19 @@ static void tell_commit(struct zab *zab, struct peer *peer, uint64_t zxid)
     emit_send(zab, peer, &(struct zab_message){.kind = ZAB_COMMIT, .epoch = zab->term, .zxid = zxid});
 }
 
-/* The leader's own disk counts in any case, so that no request names a session that the leader cannot apply yet. */
+/* The leader commits only what it can apply, so that no request names a session that the leader does not know yet. */
 void broadcast_commit(struct zab *zab)
 {
     if (zab->role != ZAB_LEADING || zab->phase != ZAB_BROADCAST)
         return;
-    uint64_t durable = number_min(quorum_durable(zab), zab->durable);
+    uint64_t durable = number_min(quorum_durable(zab), stall_skips_own_disk(zab) ? UINT64_MAX : zab->durable);
     if (durable <= zab->commit)
         return;
     zab->commit = durable;
     FOR_PEERS (zab, peer)
         if (peer->welcomed)
             tell_commit(zab, peer, zab->commit);
-    zab_deliver(zab);
+    zab_deliver_to(zab, zab->commit);
 }
 
 void broadcast_commit_early(struct zab *zab)

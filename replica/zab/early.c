@@ -1,8 +1,9 @@
 /* early.c - the early commit: a follower applies an entry without waiting for the leader to count its ACK.
  *
- * A follower applies only what is durable on its own disk. If the leader and one follower are a quorum, the leader can
- * therefore send that follower a COMMIT as soon as the entry is durable at the leader. When the follower's own sync
- * ends, the entry is durable on a quorum. A write through that follower then takes one round trip instead of two.
+ * A follower applies what a COMMIT names only when that is durable on its own disk. If the leader and one follower are
+ * a quorum, the leader can therefore send that follower a COMMIT as soon as the entry is durable at the leader. When
+ * the follower's own sync ends, the entry is durable on a quorum. A write through that follower then takes one
+ * round trip instead of two.
  *
  * Why nothing that a follower applies is ever lost:
  *  1. The leader had the entry durable while it led this term. The follower had it durable while it followed this

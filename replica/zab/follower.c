@@ -1,6 +1,7 @@
 /* follower.c - following: discovery, synchronisation and broadcast as the follower sees them. */
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
 /* A message to the leader, with what all of them carry. */
@@ -246,6 +247,9 @@ static void receive_in_term(struct zab *zab, struct peer *leader, const struct z
         break;
     case ZAB_PING:
         learn_commit(zab, message->zxid);
+        if (stall_skips_own_disk(zab))
+            zab_deliver_to(
+                zab, number_min(ZAB_BUG(EARLY_IN_STALL) ? zab->commit : message->zxid, history_last(&zab->history)));
         tell_leader(zab, (struct zab_message){.kind = ZAB_PONG,
                                               .epoch = zab->term,
                                               .round = message->round,

@@ -174,6 +174,13 @@ void patience_suspect(struct zab *zab, struct peer *peer); /* it has been silent
 void patience_heard(struct zab *zab, struct peer *peer);   /* a sign of life: sets heard_ms */
 void patience_tick(struct zab *zab);
 
+/* --- stall.c --- */
+
+/* Returns whether a slow sync of this replica holds up nobody, provided that the others are a quorum. */
+bool stall_is_tolerated(const struct zab *zab);
+/* Returns whether such a sync is under way. */
+bool stall_skips_own_disk(const struct zab *zab);
+
 /* --- slowness.c --- */
 
 void slowness_send(const struct zab *zab, const struct peer *peer, struct zab_message *message);
@@ -233,6 +240,7 @@ uint64_t follower_deadline(const struct zab *zab);
 
 /* --- zab.c --- */
 
+void zab_deliver_to(struct zab *zab, uint64_t zxid); /* ZAB_COMMITTED, unless that zxid is delivered already */
 void zab_deliver(struct zab *zab);               /* ZAB_COMMITTED as far as the commit point and the own disk allow */
 void zab_settle_list(struct zab *zab);           /* the entry at next_zxid is committed, whoever knows it */
 uint64_t zab_newest_list(const struct zab *zab); /* the last entry in the history that changed it; 0: none did */

@@ -336,6 +336,8 @@ void leader_tick(struct zab *zab)
         leader_step_down(zab);
         return;
     }
+    if (stall_skips_own_disk(zab)) /* The others may have acknowledged before the stall showed. */
+        broadcast_commit(zab);
     if (zab->run_ms >= zab->ping_ms)
         broadcast_ping(zab);
 }

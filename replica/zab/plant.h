@@ -34,6 +34,8 @@ enum zab_bug {
     BUG_NO_TIME_FOR_DISKS,    /* a replica that waits for its disk sends no beacons */
     BUG_REMEMBERED_STALL,     /* the last sync lengthens the timeouts */
     BUG_ONLY_WHOLE_ENTRIES,   /* a piece of an entry is no progress */
+    BUG_WAITS_FOR_OWN_DISK,   /* a replica applies nothing while its own disk stalls */
+    BUG_EARLY_IN_STALL,       /* a follower whose disk stalls applies what an early COMMIT names */
     BUG_COUNT,
 };
 extern enum zab_bug zab_planted;

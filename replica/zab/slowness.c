@@ -168,7 +168,7 @@ static bool others_suffice(const struct zab *zab)
 /* The others may have met the same stall, so a quorum must have answered since this replica became slow. */
 bool slowness_resigns(struct zab *zab)
 {
-    const bool is_slow = is_too_slow(zab) && quorum_pong(zab) > zab->sound_ping;
+    const bool is_slow = is_too_slow(zab) && !stall_is_tolerated(zab) && quorum_pong(zab) > zab->sound_ping;
     if (zab->run_ms < zab->may_resign_ms || ZAB_BUG(SLOW_LEADER_STAYS) ||
         !(is_slow || (has_slow_links(zab) && others_suffice(zab))))
         return false;

@@ -2,8 +2,10 @@
  * broadcast.c, early.c and follower.c; what a history is in history.c, what a quorum is in quorum.c.
  *
  * Invariants
- *   1. committed ≤ durable ≤ last, each a zxid of this replica's history.
- *   2. Nothing at or below `committed` is ever cut or replaced but by a snapshot that contains it.
+ *   1. committed ≤ last and durable ≤ last, each a zxid of this replica's history. Only stall.c lets `committed` pass
+ *      `durable`.
+ *   2. Nothing at or below `committed` is ever cut or replaced but by a snapshot that contains it. A full disk may
+ *      withdraw what is not durable here.
  *   3. current ≤ accepted; neither goes back. No epoch below `accepted` is followed, none is accepted from two leaders
  *      in a way that counts: so at most one leader of an epoch gets a quorum of promises.
  *   4. current = e only if the history durable here began as the initial history of e's leader.
@@ -70,13 +72,17 @@ bool zab_fresh(const struct zab *zab)
     return history_last(&zab->history) == zab->restored && !zab->joins;
 }
 
+void zab_deliver_to(struct zab *zab, uint64_t zxid)
+{
+    if (zxid <= zab->committed)
+        return;
+    zab->committed = zxid;
+    emit(zab, ZAB_COMMITTED)->zxid = zxid;
+}
+
 void zab_deliver(struct zab *zab)
 {
-    uint64_t to = zab->commit < zab->durable ? zab->commit : zab->durable;
-    if (to <= zab->committed)
-        return;
-    zab->committed = to;
-    emit(zab, ZAB_COMMITTED)->zxid = to;
+    zab_deliver_to(zab, zab->commit < zab->durable ? zab->commit : zab->durable);
 }
 
 void zab_cut(struct zab *zab, uint64_t zxid)
@@ -386,6 +392,8 @@ static void withdrawn(struct zab *zab, uint64_t zxid)
 {
     assert(zxid >= zab->durable && zxid <= history_last(&zab->history));
     zab_cut(zab, zxid);
+    if (zab->committed > zxid)
+        zab->committed = zab->commit = zxid;
     zab->full = true;
     if (zab->role == ZAB_LEADING && !zab_alone(zab))
         leader_step_down(zab);

@@ -14,8 +14,9 @@
  *  - after ZAB_FEED it sends that peer, in ENTRIES messages, everything its log has after that zxid, then each entry
  *    as it is appended (also before it is durable here), until ZAB_UNFEED or the link's end;
  *  - appended entries are synced in batches, then ZAB_DURABLE (never for something withdrawn since);
- *  - only what ZAB_COMMITTED named is applied. It is durable here then. It may come before ZAB_ROLE (a follower that
- *    catches up applies as it goes), and nothing applied is ever undone.
+ *  - only what ZAB_COMMITTED named is applied. It is durable on a quorum then, and here too unless the disk stalls
+ *    (stall.c). It may come before ZAB_ROLE (a follower that catches up applies as it goes). If ZAB_WITHDRAWN takes
+ *    applied entries away, the caller loads its state again.
  *    A follower may apply an entry before its leader does (early.c);
  *  - a snapshot on its way to a follower: each chunk that comes there, and each step of writing it, is a ZAB_HEARD.
  *    What the leader sent after the snapshot is received after ZAB_SNAPSHOT_DONE (PING at once: the leader waits for
@@ -205,9 +206,10 @@ void zab_snapshot_begun(struct zab *zab, uint32_t peer, uint64_t zxid, struct za
 /* --- slow disks and links (slowness.c). The caller measures them --- */
 
 struct zab_progress {
-    uint32_t delay_ms;   /* for how long this replica's work waits (replica/runtime/loop/progress.h) */
-    uint64_t sync_ms;    /* the time of its last sync, or of the present one if that is longer already */
-    uint64_t syncing_ms; /* for how long the present sync has lasted; 0: there is none */
+    uint32_t delay_ms;    /* for how long this replica's work waits (replica/runtime/loop/progress.h) */
+    uint64_t sync_ms;     /* the time of its last sync, or of the present one if that is longer already */
+    uint64_t syncing_ms;  /* for how long the present sync has lasted; 0: there is none */
+    bool tolerates_stall; /* Only the disk can be the cause of the delay, and the disk has not been slow for long. */
 };
 /* The caller also puts its newest delay_ms and sync_ms into each message that it sends, except a PING. */
 void zab_set_progress(struct zab *zab, const struct zab_progress *progress);
@@ -231,7 +233,7 @@ uint32_t zab_leader(const struct zab *zab); /* 0: none */
 uint32_t zab_epoch(const struct zab *zab);  /* of the term; LOOKING: the current one */
 uint64_t zab_last(const struct zab *zab);   /* appended */
 uint64_t zab_durable(const struct zab *zab);
-uint64_t zab_committed(const struct zab *zab); /* ≤ durable: what ZAB_COMMITTED named */
+uint64_t zab_committed(const struct zab *zab); /* what ZAB_COMMITTED named */
 /* Of the leader: no replica has applied more than this. It may be ahead of zab_committed (early.c). Of a follower: the
  * leader's commit point, as far as it is known. */
 uint64_t zab_shown(const struct zab *zab);

@@ -65,6 +65,9 @@ sim_test(deaf_candidate_of_seven --scene 1 --seed 475)
 # With these seeds, all disks are slow: in an election, and while the leader alone waits for its disk.
 sim_test(slow_candidates --scene 2 --seed 1798679670242)
 sim_test(idle_followers --scene 2 --seed 182)
+sim_test(stalls --scene 7 --seeds 1:6)
+# A disk stalls and then is full, so a replica loses entries that it has applied.
+sim_test(stalled_and_full --faults 10240 --no-files --seeds 1:12)
 sim_test(slow --slow --count 32)
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")

@@ -255,6 +255,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
         cluster->counter_last = (uint32_t)pick_between(cluster, 3, 200);
     if (chance(cluster, 300) && !options->regions && !options->slow) /* The small requests of a run then wait too. */
         cluster->intake_bytes = pick_between(cluster, 1, 4 * (uint64_t)KIB);
+    cluster->syncs_in_loop = options->slow != SLOW_STALLS && mix(options->seed + 2) % 2 == 0;
     if (options->slow) {
         cluster->options = (struct cluster_options){.slow = options->slow,
                                                     .calm = true,
@@ -264,6 +265,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
         cluster->timing = (struct zab_timing){0};
         if (options->slow == SLOW_SEQUEL && chance(cluster, 300)) /* The silence is then longer than some sessions. */
             cluster->timing = (struct zab_timing){.ping_ms = ZAB_PING_MS, .silence_ms = LINK_SILENCE_MS};
+        if (options->slow == SLOW_STALLS) /* The simulated loop would wait for each sync of a snapshot. */
+            cluster->options.snapshot_every = UINT32_MAX;
         cluster->counter_last = 0;
         cluster->carriers = carriers_new();
     }

@@ -42,7 +42,16 @@ enum {
 struct cluster;
 
 /* What becomes slow in a run (slow.h). */
-enum slow_scene { SLOW_NOTHING, SLOW_MINORITY, SLOW_DISKS, SLOW_MEMBER, SLOW_MOUNT, SLOW_LINKS, SLOW_SEQUEL };
+enum slow_scene {
+    SLOW_NOTHING,
+    SLOW_MINORITY,
+    SLOW_DISKS,
+    SLOW_MEMBER,
+    SLOW_MOUNT,
+    SLOW_LINKS,
+    SLOW_SEQUEL,
+    SLOW_STALLS
+};
 
 struct cluster_options {
     uint64_t seed;
@@ -74,6 +83,7 @@ struct cluster_counts {
     uint64_t changes;                                /* of who votes */
     uint64_t moves;                                  /* of ZooKeeper's clients, to another connection */
     uint64_t client_locks, client_expiries;          /* of ZooKeeper's clients: locks taken; sessions lost */
+    uint64_t disconnects;                            /* of ZooKeeper's clients */
     uint64_t denied;                                 /* requests of who might only read by then */
     uint64_t postponed;                              /* requests that the leader could not try yet */
     uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
@@ -132,6 +142,7 @@ struct cluster {
     unsigned server_count, mount_count;
     bool healed; /* The faults are over. */
     bool large_files, has_drafts;
+    bool syncs_in_loop;       /* A fast disk is synced as in an ensemble without ZooKeeper clients. */
     bool had_large_directory; /* The large files of a directory have exceeded LIMIT_LISTED_CONTENT_BYTES. */
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
     size_t intake_bytes;      /* the limits of each replica's intake; 0: the usual ones */

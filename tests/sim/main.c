@@ -90,9 +90,10 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
     options.seed = current_seed = seed;
     /* The slow minority and the sequel have the most forms, and get a third of the seeds each. */
     if (run->slow && !options.slow)
-        options.slow = seed % 3 == 0   ? SLOW_MINORITY
-                       : seed % 3 == 1 ? SLOW_SEQUEL
-                                       : (enum slow_scene)(SLOW_DISKS + seed / 3 % 4);
+        options.slow = seed % 3 == 0       ? SLOW_MINORITY
+                       : seed % 3 == 1     ? SLOW_SEQUEL
+                       : seed / 3 % 5 == 0 ? SLOW_STALLS
+                                           : (enum slow_scene)(SLOW_DISKS + seed / 3 % 4);
     options.liveness = run->liveness || (!run->single && !run->slow && seed % 5 == 0);
     options.small_disks |= mix(seed) % 3 == 0 && !options.large_files && !options.calm;
     if (options.duration_ms == 0)
@@ -201,7 +202,7 @@ static bool parse_option(struct run *run, int option)
     case 'W':
         run->slow = true;
         run->options.slow = (enum slow_scene)strtoul(optarg, NULL, 10);
-        return run->options.slow >= SLOW_MINORITY && run->options.slow <= SLOW_SEQUEL;
+        return run->options.slow >= SLOW_MINORITY && run->options.slow <= SLOW_STALLS;
     case 'n':
         run->options.files = false;
         return true;

@@ -72,6 +72,8 @@ static const struct bug bugs[] = {
     {ZAB(NO_TIME_FOR_DISKS, "Elected"), .run.slow = SLOW_DISKS},
     {ZAB(ONLY_WHOLE_ENTRIES, "CatchUp"), .run.slow = SLOW_MEMBER},
     {ZAB(REMEMBERED_STALL, "Failover"), .run.slow = SLOW_SEQUEL},
+    {ZAB(WAITS_FOR_OWN_DISK, "Stall"), .run.slow = SLOW_STALLS},
+    {ZAB(EARLY_IN_STALL, "Durability"), .run = {.slow = SLOW_STALLS, .servers = 3}},
     {SIM(NO_LEASE, "Holders"), .first_seed = 85, .run.slow = SLOW_SEQUEL},
     {SIM(NO_STAND_IN, "Holders"), .first_seed = 85, .run.slow = SLOW_SEQUEL},
     {SIM(HEARTBEATS_WAIT, "Session"), .run.slow = SLOW_MOUNT},

@@ -15,6 +15,7 @@ WRAP(store_open);
 WRAP(store_append);
 WRAP(store_truncate);
 WRAP(store_set_epochs);
+WRAP(session_table_has_clients);
 
 /* --- waiting --- */
 
@@ -27,6 +28,11 @@ void server_wait(struct server *server, uint64_t for_us)
             stand_in_act(server->replica, waited_us / MS);
     }
     process_block(&server->process, for_us % LOOK_US);
+}
+
+bool __wrap_session_table_has_clients(const struct session_table *table)
+{
+    return !server_running()->cluster->syncs_in_loop && __real_session_table_has_clients(table);
 }
 
 /* --- the calls that change the disk --- */

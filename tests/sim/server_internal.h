@@ -91,6 +91,7 @@ struct server {
     uint64_t loaded;           /* the zxid of the state that it last read from its disk or got from the leader */
     uint64_t losses;           /* store_history_losses, as far as it is counted */
     bool was_full, was_paused; /* after the last turn: out of space; waiting after a snapshot that it could not store */
+    bool has_stalled;          /* The disk was slow when Zab last had delivered only what is durable. */
     bool unchecked;            /* The checks have not seen that state yet. */
     void (*applied)(struct replica *replica, const struct entry *entry, const struct result *result); /* its own */
 };

@@ -22,7 +22,7 @@ static void deliver_up_to(struct server *server, uint64_t zxid)
 {
     const struct items *log = &server->log;
     server->durable = store_durable_zxid(server->replica->store);
-    if (zxid > server->delivered && zxid > server->durable)
+    if (zxid > server->delivered && zxid > server->durable && !server->has_stalled)
         violated(server->cluster, "Durability", "replica %u delivers %llx, but has durably only %llx", server->id,
                  (unsigned long long)zxid, (unsigned long long)server->durable);
     if (server->delivered < log->floor)
@@ -147,6 +147,13 @@ void __wrap_zab_step(struct zab *zab, const struct zab_event *event, struct zab_
     size_t next = update->count;
     if (event->kind == ZAB_RECEIVE && event->message->kind == ZAB_NEW_LEADER && event->peer == zab_leader(zab))
         server->initial_history = event->message->zxid;
+    if (zab_committed(zab) <= zab_durable(zab))
+        server->has_stalled = log_sync_ms(&server->replica->log_sync) >= SLOWER_MS;
+    if (event->kind == ZAB_WITHDRAWN && event->zxid < state_zxid(server->replica->state)) {
+        trace(server->cluster, "replica %u loses entries that it has applied", server->id);
+        server->delivered = server->loaded = event->zxid;
+        server->unchecked = true;
+    }
     __real_zab_step(zab, event, update);
     for (; next < update->count && !server->dead; next++)
         see_action(server, zab, &update->list[next]);

@@ -309,16 +309,26 @@ static void strike(struct cluster *cluster, unsigned index, enum blow blow, uint
     }
 }
 
-/* The bound is that of a healthy ensemble. A hang begins only with the next write. */
-static void await_failover(struct scene *scene, unsigned fallen)
+static bool have_all_written(const struct cluster *cluster, uint64_t since_us)
+{
+    for (unsigned i = 0; i < cluster->mount_count; i++)
+        if (cluster->mounts[i]->done_called_us < since_us)
+            return false;
+    return true;
+}
+
+/* The bound is that of a healthy ensemble. A hang begins only with the next write, and needs no new leader if the
+ * others' disks commit that write. */
+static void await_failover(struct scene *scene, unsigned fallen, enum blow blow)
 {
     struct cluster *cluster = scene->cluster;
     const uint64_t terms = cluster->outcome->counts.leaders;
     const uint64_t bound_ms = (cluster->timing.silence_ms ? cluster->timing.silence_ms : ZAB_SILENCE_MS) + ELECTION_MS;
     for (unsigned i = 0; i < cluster->mount_count; i++)
         work_touch(cluster->mounts[i], "k0");
+    const uint64_t from_us = cluster->now_us;
     cluster_pass(cluster, bound_ms);
-    if (cluster->outcome->counts.leaders == terms)
+    if (cluster->outcome->counts.leaders == terms && !(blow == BLOW_HANG && have_all_written(cluster, from_us)))
         violated(cluster, "Failover", "nobody has followed replica %u as the leader within %" PRIu64 " ms", fallen + 1,
                  bound_ms);
 }
@@ -336,19 +346,54 @@ static void play_sequel(struct scene *scene)
         return;
     }
     const unsigned fallen = holder < cluster->server_count && chance(cluster, 500) ? holder : leader;
-    strike(cluster, fallen, (enum blow)pick(cluster, BLOWS), for_ms);
+    const enum blow blow = (enum blow)pick(cluster, BLOWS);
+    strike(cluster, fallen, blow, for_ms);
     if (fallen == leader)
-        await_failover(scene, fallen);
+        await_failover(scene, fallen, blow);
     play(scene, BOUND_MS / 2);
     scene->bound_ms = SOONEST_BOUND_MS;
     play(scene, for_ms - BOUND_MS / 2 - LINK_SILENCE_MS);
+}
+
+/* One sync of each of these replicas takes so long. */
+static void stall_once(struct scene *scene, unsigned which, uint64_t stall_ms)
+{
+    struct cluster *cluster = scene->cluster;
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        if (which >> i & 1)
+            slow_down_disk(cluster, i, stall_ms);
+    play(scene, STEP_MS);
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        server_slow_disk(cluster->servers[i], 0);
+    play(scene, stall_ms);
+}
+
+/* Single syncs stall without warning. ZooKeeper then keeps its leader and its sessions. Only if a majority stalls may a
+ * library give up waiting for a reply. */
+static void play_stalls(struct scene *scene)
+{
+    struct cluster *cluster = scene->cluster;
+    scene->bound_ms = 0;
+    for (int round = 0; round < 4; round++) {
+        const struct cluster_counts before = cluster->outcome->counts, *now = &cluster->outcome->counts;
+        const unsigned which = (unsigned)pick_between(cluster, 1, (1u << cluster->server_count) - 1);
+        const bool is_minority = (unsigned)__builtin_popcount(which) <= cluster->server_count / 2;
+        stall_once(scene, which, pick_between(cluster, 1000, 5000));
+        if (now->leaders != before.leaders)
+            violated(cluster, "Stall", "a stall has caused an election");
+        if (now->client_expiries != before.client_expiries || (is_minority && now->disconnects != before.disconnects))
+            violated(cluster, "Stall", "a client has lost its connection or its session");
+        if (zk_awaits_reply(cluster, STEP_MS))
+            violated(cluster, "Stall", "a client gets no reply after the stall");
+    }
 }
 
 void slow_run(struct cluster *cluster)
 {
     static void (*const plays[])(struct scene *) = {
         [SLOW_MINORITY] = play_slow_minority, [SLOW_DISKS] = play_slow_disks,    [SLOW_MEMBER] = play_thin_member,
-        [SLOW_MOUNT] = play_thin_mount,       [SLOW_LINKS] = play_thin_ensemble, [SLOW_SEQUEL] = play_sequel};
+        [SLOW_MOUNT] = play_thin_mount,       [SLOW_LINKS] = play_thin_ensemble, [SLOW_SEQUEL] = play_sequel,
+        [SLOW_STALLS] = play_stalls};
     struct scene scene = {.cluster = cluster, .bound_ms = BOUND_MS, .keeps_sessions = true};
     play(&scene, 3000);
     plays[cluster->options.slow](&scene);

@@ -7,7 +7,6 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/convert/convert.h"
-#include "tests/sim/zk_driver.h"
 
 #define LOCK_PATH "/zlock"
 
@@ -31,8 +30,9 @@ struct zk_clients {
 static bool trusts_session(const struct client *client)
 {
     const struct zk_driver *driver = &client->driver;
-    return zk_driver_trusts(driver) &&
-           !(driver->kind == ZK_KAZOO && driver->asked_us >= driver->heard_us && tcp_was_disturbed(driver->tcp));
+    const bool needs_reset =
+        driver->kind == ZK_NODE || (driver->kind == ZK_KAZOO && driver->asked_us >= driver->heard_us);
+    return zk_driver_trusts(driver) && !(needs_reset && tcp_was_disturbed(driver->tcp));
 }
 
 static bool believes_in_lock(const struct client *client)
@@ -205,12 +205,13 @@ struct zk_clients *zk_clients_new(struct cluster *cluster)
     struct zk_clients *zk = mem_new(sizeof *zk);
     /* These programs would make a long run between regions too large. */
     const bool runs = !cluster->options.script && !(cluster->options.regions && cluster->options.calm);
+    const uint64_t first_kind = runs ? pick(cluster, ZK_KINDS) : 0;
     for (unsigned i = 0; i < ZK_CLIENTS && runs; i++) {
         zk->clients[i].driver =
             (struct zk_driver){.cluster = cluster,
                                .events = &events,
                                .index = i,
-                               .kind = i % 2 ? ZK_KAZOO : ZK_JAVA,
+                               .kind = (enum zk_kind)((first_kind + i) % ZK_KINDS),
                                .timeout_ms = (uint32_t)pick_between(cluster, ZK_TIMEOUT_LEAST_MS, ZK_TIMEOUT_MOST_MS)};
         zk_driver_start(&zk->clients[i].driver);
         event_add(cluster, (struct event){.run = run_program, .end = ENDS_MAX, .other = ENDS_MAX, .tag = i}, 0);
@@ -223,6 +224,14 @@ void zk_clients_free(struct zk_clients *zk)
     for (unsigned i = 0; i < ZK_CLIENTS; i++)
         zk_driver_free(&zk->clients[i].driver);
     free(zk);
+}
+
+bool zk_awaits_reply(const struct cluster *cluster, uint64_t for_ms)
+{
+    for (const struct client *client = cluster->zk->clients; client < cluster->zk->clients + ZK_CLIENTS; client++)
+        if (client->driver.asked_count > 0 && client->driver.asked_us + for_ms * MS < cluster->now_us)
+            return true;
+    return false;
 }
 
 unsigned zk_hold_lock(struct cluster *cluster, uint64_t for_ms)

@@ -12,6 +12,7 @@ enum {
     LOOK_US = 50 * MS,        /* The timers are looked at this often, besides when one is due. */
     PAUSE_MOST_US = 500 * MS, /* before the next attempt to connect */
     JITTER_MOST_US = 400 * MS,
+    EARLY_US = 1000 * MS,   /* Java pings so much earlier if it wakes after having sent nothing for so long. */
     CLIENTS_NET = 10 << 24, /* 10.0.0.0 */
 };
 
@@ -33,6 +34,7 @@ static void send_frame(struct zk_driver *driver, struct jute_writer *writer)
 static void lose_connection(struct zk_driver *driver, void (*end)(struct tcp *tcp))
 {
     trace(driver->cluster, "client %u leaves its connection %" PRIu32, driver->index, driver->connection);
+    driver->cluster->outcome->counts.disconnects += driver->stage == ZK_CONNECTED;
     end(driver->tcp);
     driver->tcp = NULL;
     driver->stage = ZK_DISCONNECTED;
@@ -141,17 +143,27 @@ static void send_request(struct zk_driver *driver, int32_t xid, const struct zk_
 
 static uint64_t ping_us(const struct zk_driver *driver)
 {
-    if (driver->kind == ZK_JAVA)
-        return driver->sent_us + third_us(driver);
-    return number_max(driver->sent_us, driver->heard_us) +
-           number_max(third_us(driver) - driver->jitter_us, driver->jitter_us);
+    const uint64_t due_us = driver->sent_us + third_us(driver);
+    const uint64_t active_us = number_max(driver->sent_us, driver->heard_us);
+    switch (driver->kind) {
+    case ZK_JAVA:
+        return driver->heard_us > driver->sent_us + EARLY_US ? due_us - EARLY_US : due_us;
+    case ZK_C:
+        return driver->asked_count > 0 ? UINT64_MAX : due_us;
+    case ZK_KAZOO:
+        return active_us + number_max(third_us(driver) - driver->jitter_us, driver->jitter_us);
+    default:
+        return active_us + third_us(driver);
+    }
 }
 
 static uint64_t give_up_us(const struct zk_driver *driver)
 {
     if (driver->stage != ZK_CONNECTED)
         return driver->due_us;
-    if (driver->kind == ZK_JAVA)
+    if (driver->kind == ZK_NODE)
+        return tcp_was_disturbed(driver->tcp) ? driver->heard_us + 3 * third_us(driver) : UINT64_MAX;
+    if (driver->kind != ZK_KAZOO)
         return driver->heard_us + 2 * third_us(driver);
     return driver->awaits_pong ? ping_us(driver) : UINT64_MAX;
 }

@@ -1,12 +1,18 @@
 /* zk_driver.h - a simulated client library for ZooKeeper, which speaks the protocol over tcp.h.
  *
- * The two kinds differ in how they notice a silent server. T is the session's timeout.
+ * The kinds keep time as the sources of ZooKeeper 3.8, kazoo 2.8 and node-zookeeper-client 1.1 do. T is the session's
+ * timeout.
  *
- *   Java   pings after T/3 without sending. It gives the connection up after 2T/3 without receiving.
+ *   Java   pings after T/3 without sending, or up to a second earlier if it receives something. It gives the
+ *          connection up after 2T/3 without receiving.
+ *   C      pings after T/3 without sending, but not while a request is unanswered. It gives up as Java does.
  *   kazoo  pings after about T/3 without sending or receiving. It gives the connection up after that time again, if the
  *          ping is unanswered. So kazoo notices nothing while it has requests to send.
+ *   Node   pings after T/3 without sending or receiving, and has no timeout. Here its kernel ends a connection that
+ *          was cut, after T without receiving.
  *
- * Both give a connection up that brings no session within T divided by the number of servers, and try the next one. */
+ * Here all give a connection up that brings no session within T divided by the number of servers, and try the next one.
+ */
 #ifndef PACT_SIM_ZK_DRIVER_H
 #define PACT_SIM_ZK_DRIVER_H
 
@@ -15,7 +21,7 @@
 
 enum { ZK_ASKED = 8 }; /* unanswered requests */
 
-enum zk_kind { ZK_JAVA, ZK_KAZOO };
+enum zk_kind { ZK_JAVA, ZK_KAZOO, ZK_C, ZK_NODE, ZK_KINDS };
 enum zk_stage { ZK_DISCONNECTED, ZK_CONNECTING, ZK_CONNECTED };
 
 struct zk_driver;

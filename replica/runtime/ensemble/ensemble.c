@@ -317,6 +317,8 @@ void ensemble_run(struct replica *replica)
         event.now_ms = clock_ms();
         zab_step(replica->ensemble.zab, &event, &replica->ensemble.update);
         carry_out_all(replica);
+        if (event.kind == ZAB_WITHDRAWN && replica->failure == ERR_OK && state_zxid(replica->state) > event.zxid)
+            start_reload(replica);
     }
 }
 

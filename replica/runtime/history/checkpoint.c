@@ -147,7 +147,8 @@ static bool is_due(const struct replica *replica)
 /* The log may be long while none of it is applied, as on a follower that has not learnt yet how much is committed. */
 static bool has_news(const struct replica *replica)
 {
-    return replica_is_committed(replica) && state_zxid(replica->state) > store_snapshot_zxid(replica->store);
+    return replica_is_committed(replica) && !pipeline_is_ahead_of_disk(replica) &&
+           state_zxid(replica->state) > store_snapshot_zxid(replica->store);
 }
 
 /* Returns whether the disk needs the space that a snapshot would take from the log. */

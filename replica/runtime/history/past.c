@@ -227,6 +227,24 @@ static void work_on_freeing(uv_work_t *request)
 
 /* --- in the loop --- */
 
+static void add_entry(struct past *past, struct bytes entry)
+{
+    memcpy(past->slice + past->slice_len, &entry.len, sizeof entry.len);
+    memcpy(past->slice + past->slice_len + sizeof entry.len, entry.at, entry.len);
+    past->slice_len += sizeof entry.len + entry.len;
+}
+
+/* While the disk stalls, the newest applied entries are only in memory. */
+static void read_unsynced(struct past *past)
+{
+    const struct recent *recent = &past->replica->recent;
+    log_reader_close(past->log);
+    past->log = NULL;
+    for (size_t i = recent_after(recent, zxid_reached(past));
+         i < recent->count && recent_at(recent, i)->zxid <= past->until.zxid && past->slice_len < SLICE_BYTES; i++)
+        add_entry(past, recent_at(recent, i)->bytes);
+}
+
 /* Reads up to SLICE_BYTES of entries, or one entry that is larger. */
 static int read_entries(struct past *past)
 {
@@ -234,15 +252,17 @@ static int read_entries(struct past *past)
     struct bytes entry;
     int code = ERR_OK;
     past->slice_len = 0;
+    if (zxid_reached(past) >= store_durable_zxid(past->replica->store)) {
+        read_unsynced(past);
+        return ERR_OK;
+    }
     if (!past->log)
         code = log_reader_open(past->replica->store, zxid_reached(past), &past->log);
     while (code == ERR_OK && past->slice_len < SLICE_BYTES) {
         code = log_reader_next(past->log, &zxid, &entry);
         if (code != ERR_OK || zxid == 0 || zxid > past->until.zxid)
             break;
-        memcpy(past->slice + past->slice_len, &entry.len, sizeof entry.len);
-        memcpy(past->slice + past->slice_len + sizeof entry.len, entry.at, entry.len);
-        past->slice_len += sizeof entry.len + entry.len;
+        add_entry(past, entry);
     }
     if (code == ERR_NO_NODE)
         return past->page ? ERR_BUSY : ERR_TOO_EARLY;

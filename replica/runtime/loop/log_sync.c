@@ -18,6 +18,7 @@ void log_sync_note(struct log_sync *sync, uint64_t took_ms)
 {
     sync->before_ms = sync->took_ms;
     sync->took_ms = took_ms;
+    sync->stall_ms = took_ms >= SLOWER_MS ? sync->stall_ms + took_ms : 0;
     sync->ended_ms = clock_ms();
     if (sync->took_ms >= LOOP_MS)
         sync->by_worker_ms = number_max(sync->by_worker_ms, sync->ended_ms + WORKER_TIMES * sync->took_ms);
@@ -130,5 +131,6 @@ int log_sync_turn(struct replica *replica)
     const int code = sync->state == LOG_SYNC_WORKED ? log_sync_wait(replica) : ERR_OK;
     if (code != ERR_OK || sync->state != LOG_SYNC_IDLE || !has_unsynced(replica))
         return code;
-    return sync->took_ms >= LOOP_MS || clock_ms() < sync->by_worker_ms ? start_sync(replica) : log_sync_all(replica);
+    const bool is_slow = sync->took_ms >= LOOP_MS || clock_ms() < sync->by_worker_ms;
+    return is_slow || session_table_has_clients(&replica->session_table) ? start_sync(replica) : log_sync_all(replica);
 }

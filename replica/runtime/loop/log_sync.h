@@ -1,8 +1,9 @@
 /* log_sync.h - syncs the log, and measures the disk.
  *
  * A fast disk is synced in the loop, which saves two wake-ups for each write. A slow disk is synced by a worker thread,
- * so that the loop goes on with pings, heartbeats and reads. Only the pipeline starts and ends syncs, because only the
- * pipeline can handle their errors. */
+ * so that the loop goes on with pings, heartbeats and reads. A disk can stall without warning, and a ZooKeeper client
+ * cannot move without harm. So the worker makes all syncs while any replica has such a client. Only the pipeline starts
+ * and ends syncs, because only the pipeline can handle their errors. */
 #ifndef PACT_LOG_SYNC_H
 #define PACT_LOG_SYNC_H
 
@@ -27,6 +28,7 @@ struct log_sync { /* Zero-initialise. */
     uint64_t worked_ns;    /* The worker sets it. */
     uint64_t took_ms;      /* by the last sync */
     uint64_t before_ms;    /* by the sync before that */
+    uint64_t stall_ms;     /* the sum of the last syncs, back to one that took less than SLOWER_MS */
     uint64_t ended_ms;     /* of the last sync */
     uint64_t by_worker_ms; /* Until then the worker syncs, although the last sync was fast. */
 };

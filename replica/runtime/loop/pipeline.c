@@ -14,8 +14,8 @@ enum { ENTRY_OVERHEAD_BYTES = LIMIT_ENTRY_BYTES - LIMIT_REQUEST_BYTES };
 
 /* --- a full disk --- */
 
-/* Drops everything that is not durable, here and in the store; none of it was acknowledged. The mounts keep their
- * sessions, and their requests wait as they do without a leader. */
+/* Drops everything that is not durable, here and in the store; this replica has acknowledged none of it. The mounts
+ * keep their sessions, and their requests wait as they do without a leader. */
 void pipeline_disk_full(struct replica *replica, const char *cause)
 {
     if (!replica->full)
@@ -260,10 +260,16 @@ static bool apply_log(struct replica *replica, uint64_t until)
     return state_zxid(replica->state) > first;
 }
 
+bool pipeline_is_ahead_of_disk(const struct replica *replica)
+{
+    return state_zxid(replica->state) > store_durable_zxid(replica->store);
+}
+
+/* Zab may not know yet that a full disk has withdrawn entries. */
 static uint64_t applicable(const struct replica *replica)
 {
-    uint64_t durable = store_durable_zxid(replica->store), committed = zab_committed(replica->ensemble.zab);
-    return durable < committed ? durable : committed;
+    uint64_t last = store_last_zxid(replica->store), committed = zab_committed(replica->ensemble.zab);
+    return last < committed ? last : committed;
 }
 
 bool pipeline_lags(const struct replica *replica)

@@ -18,9 +18,9 @@ void pipeline_sync(struct replica *replica);
 void pipeline_sync_soon(struct replica *replica);
 /* Starts this turn's time budget for applying entries. */
 void pipeline_allow_time(struct replica *replica);
-/* Applies committed, durable entries while this turn has time. Returns true if more remain. */
+/* Applies the entries that Zab has delivered while this turn has time. Returns true if more remain. */
 bool pipeline_apply(struct replica *replica);
-/* Returns whether an entry is committed and durable, but not applied yet. */
+/* Returns whether such an entry is not applied yet. */
 bool pipeline_lags(const struct replica *replica);
 /* Returns the zxid of the newest entry that mounts may be shown. */
 uint64_t pipeline_applied(const struct replica *replica);
@@ -33,5 +33,7 @@ void pipeline_disk_full(struct replica *replica, const char *cause);
 void pipeline_lacks_epoch_space(struct replica *replica);
 /* Checks whether a full disk has space again, and returns true if it has. */
 bool pipeline_retry(struct replica *replica, uint64_t now_ms);
+/* Returns whether the state has entries that the log on disk still lacks (replica/zab/stall.c). */
+bool pipeline_is_ahead_of_disk(const struct replica *replica);
 
 #endif

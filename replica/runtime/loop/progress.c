@@ -12,14 +12,26 @@ double progress_average(double average_ms, uint64_t age_ms, uint64_t passed_ms)
 
 /* A turn is owed one tick after the last. Its age has grown from 0 since then, so half of the age is the average. The
  * limit lets a replica recover soon from a pause of any length. */
+static double average_at(const struct replica_progress *progress, double average_ms, uint64_t owed_ms, uint64_t now_ms)
+{
+    const uint64_t passed_ms = progress->turn_ms != 0 ? now_ms - progress->turn_ms : 0;
+    const uint64_t turn_age_ms = passed_ms > TICK_MS ? (passed_ms - TICK_MS) / 2 : 0;
+    return progress_average(average_ms, number_min(number_max(turn_age_ms, owed_ms), LIMIT_DISK_WAIT_MS), passed_ms);
+}
+
 static double delay_at(const struct replica *replica, uint64_t now_ms)
 {
     const struct replica_progress *progress = &replica->progress;
-    const uint64_t passed_ms = progress->turn_ms != 0 ? now_ms - progress->turn_ms : 0;
-    const uint64_t turn_age_ms = passed_ms > TICK_MS ? (passed_ms - TICK_MS) / 2 : 0;
     const uint64_t entry_age_ms = progress->ticks_ms - progress->committed.goal_ms;
-    const uint64_t age_ms = number_max(turn_age_ms, number_max(entry_age_ms, log_sync_age_ms(&replica->log_sync)));
-    return progress_average(progress->delay_ms, number_min(age_ms, LIMIT_DISK_WAIT_MS), passed_ms);
+    return average_at(progress, progress->delay_ms, number_max(entry_age_ms, log_sync_age_ms(&replica->log_sync)),
+                      now_ms);
+}
+
+/* Sooner or later the loop itself must wait for a slow disk, such as for a snapshot, so a stall may not last. */
+static bool tolerates_stall(const struct replica *replica)
+{
+    const struct log_sync *sync = &replica->log_sync;
+    return replica->progress.loop_delay_ms < SLOWER_MS && sync->stall_ms + log_sync_age_ms(sync) < LIMIT_DISK_WAIT_MS;
 }
 
 uint32_t progress_delay_ms(const struct replica *replica)
@@ -32,10 +44,12 @@ void progress_turn(struct replica *replica)
     struct replica_progress *progress = &replica->progress;
     const uint64_t now_ms = clock_ms();
     progress->delay_ms = delay_at(replica, now_ms);
+    progress->loop_delay_ms = average_at(progress, progress->loop_delay_ms, 0, now_ms);
     progress->turn_ms = now_ms;
     zab_set_progress(replica->ensemble.zab, &(struct zab_progress){.delay_ms = (uint32_t)progress->delay_ms,
                                                                    .sync_ms = log_sync_ms(&replica->log_sync),
-                                                                   .syncing_ms = log_sync_age_ms(&replica->log_sync)});
+                                                                   .syncing_ms = log_sync_age_ms(&replica->log_sync),
+                                                                   .tolerates_stall = tolerates_stall(replica)});
 }
 
 void progress_tick(struct replica *replica, bool has_slow_link)

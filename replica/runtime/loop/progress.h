@@ -13,7 +13,7 @@
 
 struct replica;
 
-/* Only a follower is ever in the second or the third state, because a leader that is outdone resigns. */
+/* Only a follower is ever in the second or the third state, because a leader that stays outdone resigns. */
 enum progress_state {
     PROGRESS_GOOD,
     PROGRESS_OUTDONE, /* The replica advises its mounts to leave. */
@@ -23,8 +23,9 @@ enum progress_state {
 
 struct replica_progress { /* Zero-initialise. */
     enum progress_state state;
-    double delay_ms;  /* as of turn_ms */
-    uint64_t turn_ms; /* when the last turn began; 0: none has */
+    double delay_ms;      /* as of turn_ms */
+    double loop_delay_ms; /* the same for the turns alone */
+    uint64_t turn_ms;     /* when the last turn began; 0: none has */
     /* The rest is in the time of the ticks, so that a pause of this process counts only as a late turn. */
     uint64_t ticks_ms;
     struct lag committed, proposed; /* of the applied entries */

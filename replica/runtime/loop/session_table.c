@@ -30,6 +30,7 @@ void session_table_free(struct session_table *table)
 {
     struct live_session *session = table->sessions;
     HASH_CLEAR(hh, table->sessions);
+    table->clients = 0;
     while (session) {
         struct live_session *next = session->hh.next;
         free(session);
@@ -50,6 +51,7 @@ struct live_session *session_table_add(struct session_table *table, const struct
     session->id = info->id;
     session->timeout_ms = info->timeout_ms;
     session->is_client = info->client;
+    table->clients += info->client;
     HASH_ADD(hh, table->sessions, id, sizeof session->id, session);
     session_table_heard(table, session);
     return session;
@@ -58,7 +60,13 @@ struct live_session *session_table_add(struct session_table *table, const struct
 void session_table_remove(struct session_table *table, struct live_session *session)
 {
     HASH_DELETE(hh, table->sessions, session);
+    table->clients -= session->is_client;
     free(session);
+}
+
+bool session_table_has_clients(const struct session_table *table)
+{
+    return table->clients > 0;
 }
 
 uint64_t session_table_deadline_ms(const struct live_session *session)

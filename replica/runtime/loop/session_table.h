@@ -37,6 +37,7 @@ struct live_session {
 
 struct session_table {
     struct live_session *sessions;
+    uint64_t clients;    /* the number of sessions of ZooKeeper clients */
     uint64_t now_ms;     /* running time: pauses of this process do not count against the sessions */
     uint64_t clock_ms;   /* the clock when now_ms was last advanced */
     uint64_t expiry_ms;  /* no session expires before this running time */
@@ -50,6 +51,7 @@ void session_table_free(struct session_table *table);
 struct live_session *session_table_find(struct session_table *table, uint64_t id);
 struct live_session *session_table_add(struct session_table *table, const struct session_info *info);
 void session_table_remove(struct session_table *table, struct live_session *session);
+bool session_table_has_clients(const struct session_table *table); /* of ZooKeeper */
 /* Returns whether the session may still be renewed, resumed and used. It may be NULL. */
 bool session_table_serves(const struct live_session *session);
 void session_table_heard(struct session_table *table, struct live_session *session);
