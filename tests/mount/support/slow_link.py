@@ -1,4 +1,5 @@
-"""A slow network before a port of this machine: slow_link.py PORT BYTES_PER_SECOND [DELAY_MS]. It prints its own port.
+"""A slow network before a port of this machine: slow_link.py PORT BYTES_PER_SECOND [DELAY_MS [HOST]]. It prints its own port.
+With HOST, such as 127.0.0.2, it listens on PORT of that address.
 The delay is that of a round trip. SIGUSR1 holds back the server's answers and prints "held". SIGUSR2 lets them go."""
 import contextlib
 import queue
@@ -44,11 +45,15 @@ requests_pass.set()
 answers_pass.set()
 signal.signal(signal.SIGUSR1, hold_answers)
 signal.signal(signal.SIGUSR2, lambda *_: answers_pass.set())
-listener = socket.create_server(('127.0.0.1', 0))
+listener = socket.create_server((sys.argv[4], int(sys.argv[1])) if len(sys.argv) > 4 else ('127.0.0.1', 0))
 print(listener.getsockname()[1], flush=True)
 while True:
     near = listener.accept()[0]
-    far = socket.create_connection(('127.0.0.1', int(sys.argv[1])))
+    try:
+        far = socket.create_connection(('127.0.0.1', int(sys.argv[1])))
+    except ConnectionError:
+        near.close()
+        continue
     for ends in (near, far, requests_pass), (far, near, answers_pass):
         ends[1].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         threading.Thread(target=carry, args=(*ends, int(sys.argv[2])), daemon=True).start()
