@@ -218,6 +218,7 @@ endforeach()
 # ThreadSanitizer also watches the real programs.
 set_property(TEST mount.threads APPEND PROPERTY LABELS threads)
 set_tests_properties(mount.threads PROPERTIES TIMEOUT 400)
+set_tests_properties(mount.zookeeper_scenes PROPERTIES TIMEOUT 3600) # With PACT_SOAK it plays all scenes.
 if(TEST mount.oldest_kernel_all)
   set_tests_properties(mount.oldest_kernel_all PROPERTIES TIMEOUT 21600)
 endif()
