@@ -501,7 +501,7 @@ bool zk_queue_is_full(const struct zk_queue *queue)
 {
     const size_t most_bytes = queue->common->room == ZK_ROOM_PLENTY ? LIMIT_CLIENT_REQUEST_BYTES : SHORT_AHEAD_BYTES;
     return queue->checking || queue->count >= LIMIT_CLIENT_REQUESTS || queue->bytes >= most_bytes ||
-           queue->writes >= LIMIT_IN_FLIGHT || is_backed_up(queue);
+           is_backed_up(queue);
 }
 
 bool zk_queue_is_ready(const struct zk_queue *queue)

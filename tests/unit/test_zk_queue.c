@@ -16,7 +16,7 @@
 #include "replica/zk/convert/identity.h"
 #include "tests/support/jute_multi.h"
 
-enum { LOG_ENTRIES = 1024, TEXT_BYTES = 65536 };
+enum { LOG_ENTRIES = 2048, TEXT_BYTES = 65536 };
 
 /* A client, the requests that it has submitted to the log, and the state. */
 struct world {
@@ -316,22 +316,23 @@ static void test_a_session_ends_after_what_was_asked_before(void **arg)
 
 static void test_a_client_in_a_hurry_is_held_back(void **arg)
 {
-    static int32_t ops[2 * LIMIT_IN_FLIGHT];
+    static int32_t ops[LIMIT_CLIENT_REQUESTS + 1];
     struct world *world = *arg;
     create(world, "/n", "");
     commit(world);
     world->queue.output.len = 0;
-    for (unsigned i = 0; i < LIMIT_IN_FLIGHT; i++) {
-        assert_false(zk_queue_is_full(&world->queue));
+    for (unsigned i = 0; i < LIMIT_CLIENT_REQUESTS; i++) {
+        assert_false(zk_queue_is_full(&world->queue)); /* A ping behind these writes would be answered. */
         set(world, "/n", "x");
     }
     assert_true(zk_queue_is_full(&world->queue)); /* the port reads no further */
+    assert_int_equal(world->proposed, LIMIT_IN_FLIGHT + 1);
     for (size_t i = 0; i < sizeof ops / sizeof *ops; i++)
         ops[i] = ZK_OP_SET_DATA;
     commit_all(world);
     assert_false(zk_queue_is_full(&world->queue));
     assert_true(strlen(heard(world, ops)) > 0);
-    assert_int_equal(world->applied, LIMIT_IN_FLIGHT + 1);
+    assert_int_equal(world->applied, LIMIT_CLIENT_REQUESTS + 1);
 }
 
 /* The number of waiting reads is limited, because their replies would all come at once, however large they are. */
