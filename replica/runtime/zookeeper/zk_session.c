@@ -252,6 +252,29 @@ void zk_sessions_dismiss_guests(struct zk *zk)
     }
 }
 
+static void dismiss_without_leader(struct zk *zk, struct zk_link *link)
+{
+    refusal_log(zk_client_queue(link->client), "the connection is refused: this replica has no leader");
+    link_dismiss(zk, link);
+}
+
+void zk_sessions_lack_leader(struct zk *zk)
+{
+    struct zk_link *link, *next;
+    DL_FOREACH_SAFE(zk->asking, link, next)
+    dismiss_without_leader(zk, link);
+    DL_FOREACH_SAFE(zk->waiting, link, next)
+    {
+        if (link->stage == LINK_CREATING || link->stage == LINK_TAKING)
+            dismiss_without_leader(zk, link);
+    }
+    HASH_ITER(hh, zk->by_session, link, next)
+    {
+        if (link->accepts_read_only)
+            dismiss_without_leader(zk, link);
+    }
+}
+
 /* --- after apply --- */
 
 static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
@@ -359,6 +382,15 @@ static void ask_client_again(struct replica *replica, struct intake_lane *lane)
     zk_session_resend(lane->owner);
 }
 
+/* Taking a session over needs the disks, and the session must not expire while its client waits for them. */
+static void report_returning(struct zk *zk, const struct zk_link *link)
+{
+    struct session_info info;
+    if (state_session(zk->replica->state, link->session, &info) && info.client &&
+        session_has_secret(&info, link->password))
+        zk->host.report(zk, &link->session, 1, clock_boot_ms());
+}
+
 void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect)
 {
     static const struct intake_calls calls = {submit_for_client, ask_client_again};
@@ -368,6 +400,7 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
     link->lane = intake_lane_new(&zk->replica->intake, &calls, link);
     link->stage = LINK_ASKING;
     link->session = (uint64_t)connect->session;
+    link->accepts_read_only = connect->read_only;
     link->seen = connect->seen_zxid > 0 ? (uint64_t)connect->seen_zxid : 0;
     link->timeout_ms = clamp_timeout(zk, connect->timeout_ms);
     randombytes_buf(link->nonce, sizeof link->nonce);
@@ -380,11 +413,11 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
     zk_client_set_data(client, link);
     if (!replica_is_alone(zk->replica, clock_ms()) || zk_is_founding(zk)) {
         link->ticket = zk->host.ask_level(zk);
+        report_returning(zk, link);
     } else if (connect->read_only && zk_is_read_only(zk)) {
         begin_read_only(zk, link);
     } else {
-        refusal_log(zk_client_queue(client), "the connection is refused: this replica has no leader");
-        link_dismiss(zk, link);
+        dismiss_without_leader(zk, link);
     }
 }
 
@@ -420,4 +453,7 @@ void zk_sessions_applied(struct zk *zk, const struct entry *entry, const struct 
         session_taken(zk, &entry->request.take_session, result);
     else if (entry->request.kind == OP_CLOSE_SESSION && changes_have(&zk->replica->changes, CHANGE_SESSION_CLOSE))
         session_ended(zk, entry->request.close_session.session);
+    else if (entry->request.kind == OP_CREDENTIAL && entry->request.credential.action == CREDENTIAL_END_SESSION &&
+             result->code == ERR_OK && !result->none)
+        session_ended(zk, entry->request.credential.session);
 }
