@@ -9,7 +9,7 @@
  * that are between two requests (inode_path.h). The name follows if `found_in` is set, and then the finders. */
 struct carried_lookups {
     uint64_t id, lookups, doubted_ms;
-    uint64_t found_in, moved_zxid, vacated_zxid, locked_zxid, repeats_ms;
+    uint64_t found_in, moved_zxid, vacated_zxid, locked_zxid;
     pid_t aliased_by;
     bool is_refused, is_aliased, seen, inherited;
 };
@@ -68,7 +68,6 @@ static void export_lookups(const struct inodes *inodes, struct checkpoint *check
                                                .moved_zxid = inode->moved_zxid,
                                                .vacated_zxid = inode->vacated_zxid,
                                                .locked_zxid = inode->locked_zxid,
-                                               .repeats_ms = inode->repeats_ms,
                                                .is_refused = inode->is_refused,
                                                .is_aliased = inode->is_aliased,
                                                .aliased_by = inode->aliased_by,
@@ -118,7 +117,6 @@ static void import_lookups(struct inodes *inodes, struct checkpoint *checkpoint)
         inode->moved_zxid = record.moved_zxid;
         inode->vacated_zxid = record.vacated_zxid;
         inode->locked_zxid = record.locked_zxid;
-        inode->repeats_ms = record.repeats_ms;
         inode->is_refused = record.is_refused;
         inode->is_aliased = record.is_aliased;
         inode->aliased_by = record.aliased_by;
