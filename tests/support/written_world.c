@@ -278,9 +278,11 @@ static bool has_ended(void *unused, int32_t pid)
 int world_begin(void **unused)
 {
     (void)unused;
-    world = (struct world){
-        .written = {.interval_ms = INTERVAL_MS, .hooks = {has_ended, note_loss, NULL}, .session = 1, .now_ms = 1},
-        .sessions = 1};
+    world = (struct world){.written = {.interval_ms = INTERVAL_MS,
+                                       .hooks = {.is_reaped = has_ended, .lost = note_loss},
+                                       .session = 1,
+                                       .now_ms = 1},
+                           .sessions = 1};
     for (struct file *file = world.files; file < world.files + FILES; file++)
         file->tree = (struct committed){.data = data_new("........", 8), .counted = true, .mzxid = 1};
     return 0;
