@@ -2,7 +2,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdlib.h>
+#include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -16,17 +18,20 @@ int mounted_error(const char *directory)
     return lookup_error(pathname_join(directory, ".pact/").text);
 }
 
+/* Another host may create or remove a directory between two calls, so only another filesystem ends the search. */
 bool is_below_mount(const char *path)
 {
     struct pathname at = pathname_format("%s", path);
-    struct stat status;
-    while (stat(at.text, &status) != 0 || !S_ISDIR(status.st_mode)) {
+    struct statfs filesystem;
+    while (mounted_error(at.text) != 0) {
+        if (statfs(at.text, &filesystem) == 0 && filesystem.f_type != FUSE_SUPER_MAGIC)
+            return false;
         const struct pathname parent = pathname_parent(at.text);
         if (strcmp(parent.text, at.text) == 0)
             return false;
         at = parent;
     }
-    return mounted_error(at.text) == 0;
+    return true;
 }
 
 bool is_outage_errno(int error)

@@ -100,6 +100,12 @@ done
 check "a reader is no writer, whatever its host and the directory are called" eventually lines "$WORK/readers" 2
 kill "${pids[@]}"
 
+echo "# a barrier goes while a recipe looks for the mount"
+mkdir "$a/going"
+check "the recipe finds the mount" env ASAN_OPTIONS=detect_leaks=0 strace -o "$WORK/injected" -P "$a/going/.pact/" \
+    -e inject=%%stat:error=ENOENT "$recipes/barrier" "$a/going" lift
+check "although the barrier's .pact was missing" grep -q INJECTED "$WORK/injected"
+
 echo "# double-barrier: all of an earlier round were killed"
 mkdir -p "$a/again/ready"
 on 0 double-barrier @/again 2 touch "$WORK/early" &
