@@ -1,6 +1,7 @@
 #!/bin/bash
 # The role of examples/ansible on four hosts with real systemd, with the Debian package: the setup, a second run, a reboot and an
 # upgrade. During the upgrade a writer sees no error, and a holder keeps its lock.
+# Label: soak
 # shellcheck disable=SC2016 # The hosts' shells expand what they are given.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/ansible.common
