@@ -73,9 +73,9 @@ check "none of them ran its command" test ! -e "$WORK/ran"
 stop_mount "$WORK/m3"
 
 echo "# names that are alike"
+mkfifo "$WORK/gate"
 on 0 queue-lock @/alike sh -c "read -r x <'$WORK/gate'" &
 pids=($!)
-mkfifo "$WORK/gate"
 check "one holds the lock" eventually holders alike 1
 # shellcheck disable=SC2016  # the inner shell's
 for host in db eu-db db db; do
