@@ -208,7 +208,8 @@ void routes_import(struct routes *routes, struct checkpoint *checkpoint)
 
 void routes_resume(struct routes *routes)
 {
-    const uint64_t now_ms = routes->replaced_ms = clock_ms();
+    const uint64_t now_ms = clock_ms();
+    routes->replaced_ms = now_ms;
     mutex_lock(&routes->lock);
     for (size_t i = 0; i < THREADS; i++)
         routes->links[i].read_ms = now_ms;
