@@ -45,8 +45,7 @@ void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent
         take_finder(inode, tid);
         inode_free_dentry(inode);
         inode->found_in = parent;
-        inode->is_aliased &= inode->aliased_by != tid;
-        inode->is_refused = false;
+        inode->aliased_by = inode->aliased_by == tid ? 0 : inode->aliased_by;
     }
     if (inode && (!inode->found_as || strcmp(inode->found_as, name) != 0)) {
         free(inode->found_as);
@@ -81,10 +80,8 @@ void inodes_set_aliased(struct inodes *inodes, uint64_t id, pid_t tid)
 {
     mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
-    if (inode) {
-        inode->is_aliased = true;
+    if (inode)
         inode->aliased_by = tid;
-    }
     mutex_unlock(&inodes->lock);
 }
 
@@ -92,40 +89,9 @@ bool inodes_is_aliased(struct inodes *inodes, uint64_t id, pid_t tid)
 {
     mutex_lock(&inodes->lock);
     const struct inode *inode = inode_find(inodes, id);
-    const bool is_aliased = inode && inode->is_aliased && inode->aliased_by == tid;
+    const bool is_aliased = inode && tid && inode->aliased_by == tid;
     mutex_unlock(&inodes->lock);
     return is_aliased;
-}
-
-struct vacated_name inodes_vacated(struct inodes *inodes, uint64_t id, uint64_t parent)
-{
-    struct vacated_name vacated = {0};
-    mutex_lock(&inodes->lock);
-    const struct inode *inode = inode_find(inodes, id), *directory = inode_find(inodes, parent);
-    if (inode && (!directory || directory->locked_zxid < inode->vacated_zxid))
-        vacated = (struct vacated_name){inode->vacated_zxid, inode->is_refused};
-    mutex_unlock(&inodes->lock);
-    return vacated;
-}
-
-void inodes_set_locked(struct inodes *inodes, uint64_t directory, uint64_t zxid)
-{
-    mutex_lock(&inodes->lock);
-    struct inode *inode = inode_find(inodes, directory);
-    if (inode) {
-        inode->locked_zxid = zxid;
-        inode->barred_ms[BAR_ENTRY] = 0;
-    }
-    mutex_unlock(&inodes->lock);
-}
-
-void inodes_set_refused(struct inodes *inodes, uint64_t id)
-{
-    mutex_lock(&inodes->lock);
-    struct inode *inode = inode_find(inodes, id);
-    if (inode)
-        inode->is_refused = true;
-    mutex_unlock(&inodes->lock);
 }
 
 void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms)

@@ -22,18 +22,6 @@ uint64_t inodes_found_moved(struct inodes *inodes, uint64_t id, uint64_t zxid);
 void inodes_set_aliased(struct inodes *inodes, uint64_t id, pid_t tid);
 bool inodes_is_aliased(struct inodes *inodes, uint64_t id, pid_t tid);
 
-/* A name that an inode has lost, and that a rename may have looked up before. */
-struct vacated_name {
-    uint64_t zxid;   /* When the inode lost the name, or 0 if there is no such name. */
-    bool is_refused; /* No lookup has found the inode since inodes_set_refused. */
-};
-/* Returns such a name of the inode, if a rename into `parent` may still hold that name. */
-struct vacated_name inodes_vacated(struct inodes *inodes, uint64_t id, uint64_t parent);
-/* Records that no rename into the directory holds a name that was lost up to `zxid`, and ends BAR_ENTRY. */
-void inodes_set_locked(struct inodes *inodes, uint64_t directory, uint64_t zxid);
-/* Records that a lookup of the inode has got ESTALE. */
-void inodes_set_refused(struct inodes *inodes, uint64_t id);
-
 /* Records that the thread's path to the inode is current. The record ends at `until_ms` (CLOCK_MONOTONIC). The inode's
  * name is not cached until then, so a later call of the thread begins with a lookup, which ends the record too. */
 void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms);

@@ -1,7 +1,6 @@
-"""claims.py KIND DIRECTORY-ON-A DIRECTORY-ON-B COUNT - the workers of claims.sh and claims_hidden.sh."""
+"""claims.py KIND DIRECTORY-ON-A DIRECTORY-ON-B COUNT - the workers of claims.sh."""
 import contextlib
 import ctypes
-import errno
 import os
 import random
 import select
@@ -52,30 +51,6 @@ def race():
     assert not [name for name in os.listdir(f'{A}/queue') if name.isdigit()]
 
 
-def cross():
-    """Two hosts rename different files to one name. The kernel has cached B's source, so B's call is repeated."""
-    workers, dice = (Process(), Process()), random.Random(os.environ['PACT_SEED'])
-    for job in range(COUNT):
-        os.mkdir(f'{A}/queue/{job}')
-        for name in 'ab':
-            os.mknod(f'{A}/queue/{job}/{name}')
-    calls.catch_up(B)
-    lag_s = 0
-    for job in range(COUNT):
-        for name in 'ab':
-            os.stat(f'{B}/queue/{job}/{name}')
-        began = time.monotonic()
-        workers[0].begin(claim, A, f'queue/{job}/a', f'claimed/{job}', 0)
-        workers[1].begin(claim, B, f'queue/{job}/b', f'claimed/{job}', dice.uniform(0, lag_s))
-        first, lag_s = workers[0].result(), time.monotonic() - began
-        assert (results := (first, workers[1].result())) == ('won', 'won'), (job, results)
-
-
-def await_removal(events, job):
-    for event in 'IN_DELETE_SELF', 'IN_IGNORED':
-        assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
-
-
 def replace_watched():
     libc = ctypes.CDLL(None)
     events = libc.inotify_init()
@@ -86,30 +61,14 @@ def replace_watched():
         calls.catch_up(A)
         os.rename(f'{A}/queue/old', f'{A}/claimed/{job}')
         os.rename(f'{B}/queue/new', f'{B}/claimed/{job}')
-        await_removal(events, job)
-
-
-def watch_moved():
-    """The watch begins as soon as the new name exists, which is before the mount has raised the events of the move."""
-    libc, mover = ctypes.CDLL(None, use_errno=True), Process()
-    events = libc.inotify_init()
-    for job in range(COUNT):
-        source, target = f'queue/{job}', f'claimed/{job}' if job % 2 else f'queue/{job}.moved'
-        (os.mknod if job % 3 else os.mkdir)(f'{A}/{source}')
-        calls.catch_up(B)
-        os.stat(f'{B}/{source}')
-        mover.begin(os.rename, f'{A}/{source}', f'{A}/{target}')
-        while libc.inotify_add_watch(events, f'{B}/{target}'.encode(), IN_DELETE_SELF) < 0:
-            assert ctypes.get_errno() == errno.ENOENT, (job, os.strerror(ctypes.get_errno()))
-        mover.result()
-        (os.unlink if job % 3 else os.rmdir)(f'{A}/{target}')
-        await_removal(events, job)
+        for event in 'IN_DELETE_SELF', 'IN_IGNORED':
+            assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
 
 
 for directory in 'queue', 'claimed':
     os.makedirs(f'{A}/{directory}')
 calls.catch_up(sys.argv[3])
 try:
-    {'crossing': cross, 'watched': replace_watched, 'moved': watch_moved}.get(KIND, race)()
+    replace_watched() if KIND == 'watched' else race()
 finally:
     Process.kill_all()

@@ -2,7 +2,6 @@
 
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/turns.h"
-#include "fs/mount/cache/inode.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/os/clock.h"
@@ -39,18 +38,10 @@ static struct call *call_behind(fuse_req_t req, uint64_t directory, uint64_t las
     return call;
 }
 
-static bool is_entry_barred(struct mount *mount, uint64_t directory)
-{
-    const uint64_t until_ms = inodes_barred_ms(mount->inodes, directory, BAR_ENTRY);
-    return until_ms && clock_ms() < until_ms && ghosts_lane(atomic_load(&mount->ghosts), directory).jobs;
-}
-
 struct call *turn_call(fuse_req_t req, uint64_t directory, void (*again)(struct call *call))
 {
     struct mount *mount = mount_of(req);
     const pid_t tid = fuse_req_ctx(req)->pid;
-    if (is_entry_barred(mount, directory))
-        return call_behind(req, directory, 0, 0, again);
     if (!turns_is_crowded(mount->turns, directory, clock_ms()) || inquire_changes_names(tid) != ANSWER_YES ||
         !turns_admit(mount->turns, tid))
         return NULL;
@@ -78,8 +69,7 @@ static void look_for_turn(struct alarm *alarm, bool stopping)
 {
     struct call *call = call_of_alarm(alarm);
     const uint64_t now_ms = clock_ms();
-    if (!stopping && now_ms < call->until_ms &&
-        (has_events_ahead(call, now_ms) || is_entry_barred(call->mount, call->stat.id))) {
+    if (!stopping && now_ms < call->until_ms && has_events_ahead(call, now_ms)) {
         *alarm = (struct alarm){.due_ms = now_ms + TURN_LOOK_MS, .ring = look_for_turn};
         writeback_set_alarm(call->mount->writeback, alarm);
         return;

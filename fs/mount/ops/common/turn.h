@@ -1,5 +1,4 @@
-/* turn.h - makes the writers of a directory wait while its events are behind. base/turns.h has the reasons. After
- * a refused lookup (ops/alias.h), all callers wait for one event. */
+/* turn.h - makes the writers of a directory wait while its events are behind. base/turns.h has the reasons. */
 #ifndef PACT_TURN_H
 #define PACT_TURN_H
 
