@@ -186,6 +186,7 @@ on 2 priority-queue @/priority work sh -c "cat >>'$WORK/priority'" &
 worker=$!
 check "all are done" eventually lines "$WORK/priority" 4
 check "in order of priority" diff "$WORK/priority" <(printf '0\n5\n5\n9\n')
+for directory in items claims; do check "no $directory are left" eventually nobody priority/$directory; done
 kill $worker
 
 echo "# the queues take the fast way"
