@@ -52,7 +52,7 @@ runner=$!
 rounds=$(repeated 1500)
 for ((round = 1; round <= rounds; round++)); do
     write_job "$round"
-    PATIENCE=5 eventually has_closes "$round" || break
+    eventually has_closes "$round" || break
 done
 : >"$WORK/stop"
 wait "$runner"

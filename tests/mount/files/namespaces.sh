@@ -53,7 +53,7 @@ as_container_root() {
 }
 unshare --user sleep 1000 &
 container=$!
-if PATIENCE=5 eventually grep -qx sleep /proc/$container/comm && echo '0 100000 65536' | tee /proc/$container/{u,g}id_map >/dev/null; then
+if happens_within 5 grep -qx sleep /proc/$container/comm && echo '0 100000 65536' | tee /proc/$container/{u,g}id_map >/dev/null; then
     install -d -o 100000 -g 100000 {"$WORK","$a"}/volume{,/moved}
     check "has the results of a local disk" diff <(as_container_root "$WORK/volume/d") <(as_container_root "$a/volume/d")
     check "which let it move its own user's file" test -e "$a/volume/moved/inside" -a ! -e "$a/volume/moved/outside"

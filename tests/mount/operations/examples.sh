@@ -122,7 +122,7 @@ refuses 1 examples/quickstart --stop "$work/a"
 # As in a container whose first process takes no notice of those that have ended.
 unshare --mount --pid --fork --kill-child --mount-proc sleep infinity &
 container=$!
-eventually pgrep -P "$container"
+check "the container starts" eventually pgrep -P "$container"
 inside() { nsenter --mount --pid --root --wd --target "$(pgrep -P "$container")" timeout 60 "$@"; }
 check "a mount in a container" inside "$PACT_BIN/pactfs" "embedded:$PACT_DATA" "$work/a"
 check "quickstart --stop ends there as well" inside "$quickstart" --stop "$work/a"

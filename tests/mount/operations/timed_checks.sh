@@ -19,6 +19,8 @@ outcome "a plain check before a timed failure" fails fails 'check wrong false; t
 outcome "a plain check after a timed failure" fails fails 'timed fail late; check wrong false; finish'
 outcome "a plain check in a subshell" fails fails "(check wrong false); $late; finish"
 outcome "a failure within a timed check's command" fails fails 'timed check late fail wrong; finish'
+outcome "a wait whose status is ignored" fails fails 'PATIENCE=0 eventually false; check right true; finish'
+outcome "a wait that may be in vain" passes passes 'check absent not happens_within 0 false; finish'
 outcome "a script that breaks off" fails fails "$late; echo \$not_set; finish"
 outcome "a sanitizer's report" fails fails "echo 'ERROR: AddressSanitizer' >\$WORK/pactd.log; $late; finish"
 outcome "a program's failed assertion" fails fails "echo 'Assertion x failed' >\$WORK/pactd.log; $late; finish"

@@ -45,7 +45,7 @@ provokes() { # LOG WORDS
     logs_quote "$@"
     kill "$tracer" 2>/dev/null
     # strace can wait for ever to detach a thread whose call to the mount needs another, stopped thread.
-    PATIENCE=2 eventually has_exited "$tracer" || kill -9 "$tracer"
+    happens_within 2 has_exited "$tracer" || kill -9 "$tracer"
     wait "$tracer"
 }
 worker() { worker_of "$(mount_pid "$WORK/$1")"; }

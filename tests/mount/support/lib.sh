@@ -22,7 +22,8 @@
 #   PACT_SEED, RANDOM, noise BYTES  the run's seed, and numbers and bytes that derive from it; a subshell must seed RANDOM again
 #   forget_names                    makes the kernel forget the unused names and inodes of the test's mounts
 #   waits_in PID FUNCTION           whether a process, or PID/task/TID, sleeps in that function of the kernel
-#   eventually COMMAND...           succeeds within $PATIENCE s: a minute, as the machine may stand still at times
+#   eventually COMMAND...           waits until the command succeeds. After $PATIENCE seconds (60), it fails the test and returns 1
+#   happens_within SECONDS COMMAND... the same for a wait that may be in vain: it only returns 1
 #   limit STRICT LOOSE              what a time may be at most: STRICT with PACT_SOAK, on a quiet machine; else LOOSE
 #   repeated N                      how often: N with PACT_SOAK, else a tenth; a fortieth under the sanitizers or in QEMU
 #   needs FEATURE                   whether this kernel has it (kernel_can.c lists them); says so if not. For a part of a test:
@@ -91,7 +92,7 @@ cleanup() {
     for log in "$WORK"/*.log; do LOG_FILES[$log]=1; done
     note_crashes "${!LOG_FILES[@]}"
     [[ $CONCLUDED ]] || not_ok "the test has ended before its last line"
-    [[ ! -e $WORK/.failures ]] || failed=1
+    [[ ! -e $WORK/.failures ]] || { failed=1 && sed 's/^/# failed: /' "$WORK/.failures"; }
     if [[ ${PACT_KEEP:-} ]]; then echo "# kept: $WORK"; else rm -rf --one-file-system "$WORK"; fi
     [[ ! $failed ]] || exit 1
 }
@@ -190,13 +191,20 @@ freeze() {
 has_exited() { ! kill -0 "$1" 2>/dev/null || [[ $(grep -scE '^(State:.Z|Threads:.1$)' "/proc/$1/status") == 2 ]]; }
 has_stopped_thread() { grep -qs '^State:.[TtZ]' /proc/"$1"/task/*/status || [[ ! -e /proc/$1 ]]; }
 
-eventually() {
-    local deadline=$((SECONDS + ${PATIENCE:-60})) ms=10
+happens_within() {
+    local deadline=$((SECONDS + $1)) ms=10
+    shift
     until "$@" >/dev/null 2>&1; do
         ((SECONDS < deadline)) || return 1
         pause $ms
         ((ms = ms < 100 ? ms * 3 / 2 : 100))
     done
+}
+
+eventually() {
+    happens_within "${PATIENCE:-60}" "$@" && return
+    not_ok "${BASH_SOURCE[1]##*/}:${BASH_LINENO[0]} has waited in vain for: $*" >&2
+    return 1
 }
 
 # User-mode Linux names any function there: where all sleep is on the stack.

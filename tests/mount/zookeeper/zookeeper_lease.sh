@@ -15,7 +15,7 @@ python3 -c 'import kazoo' 2>/dev/null || skip "the package python3-kazoo is not 
 with_kazoo() { exec python3 "$here/lock_holder.py" "$@"; }
 with_curator() { exec java -cp "$CURATOR_JARS" "$here/LockHolder.java" "$@"; }
 time_of() { value_of "$WORK/$1" "$2" && echo "$VALUE"; } # CLIENT WORD
-keeps_trusting() { ! PATIENCE=$1 eventually time_of first doubts; } # SECONDS
+keeps_trusting() { ! happens_within "$1" time_of first doubts; } # SECONDS
 two_ask() { (($(ctl ls /lock | wc -l) == 2)); }
 
 # contend LIBRARY TIMEOUT_MS I: the first client takes the lock at replica I, and the second waits at another replica
