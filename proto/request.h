@@ -53,7 +53,7 @@ struct lifetime {
 };
 
 enum op_kind {
-    OP_NOOP = 0, /* only uses up the number of an abandoned request */
+    OP_NOOP = 0, /* uses up the number of an abandoned request, or announces a reload */
     OP_CREATE = 1,
     OP_DELETE = 2,
     OP_WRITE = 3,

@@ -129,8 +129,9 @@
 #define LIMIT_SESSION_TIMEOUT_MAX_MS  300000u
 #define DEFAULT_SESSION_TIMEOUT_MS    10000u
 #define DEFAULT_OP_TIMEOUT_MS         10000u
-#define NO_LEADER_GRACE_MS            2000u /* without a leader this long, new modifying calls get EROFS */
-#define UNBORN_SILENCE_MS             2000u /* after a host is silent this long, its new files are shown to all */
+#define NO_LEADER_GRACE_MS            2000u  /* without a leader this long, new modifying calls get EROFS */
+#define UNBORN_SILENCE_MS             2000u  /* after a host is silent this long, its new files are shown to all */
+#define UNBORN_NOTICE_MS              15000u /* unless the host has announced that silence at most this long before */
 
 /* Frames and messages on a link. */
 #define LIMIT_MESSAGE_BYTES       (LIMIT_ENTRY_BYTES + 64u * KIB) /* one message, before encryption */

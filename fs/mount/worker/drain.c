@@ -102,12 +102,16 @@ static void note_synced(void *arg, const struct result *result)
     atomic_fetch_sub(&drain->syncs, 1);
 }
 
-/* The next worker serves nothing before it has a tree, so a reload during an outage would stop all reads. */
+/* The next worker serves nothing before it has a tree, so a reload during an outage would stop all reads. OP_NOOP keeps
+ * the leader from showing this host's new files as empty while no worker runs. */
 static bool reaches_majority(struct serving *serving, uint64_t until_ms)
 {
     struct drain *drain = &serving->drain;
     atomic_fetch_add(&drain->syncs, 1);
-    client_sync(serving->mount.client, note_synced, drain);
+    if (serving->mount.read_only)
+        client_sync(serving->mount.client, note_synced, drain);
+    else
+        client_submit(serving->mount.client, &(struct request){.kind = OP_NOOP}, note_synced, drain);
     while (atomic_load(&drain->syncs))
         if (!doze_before(until_ms))
             return false;

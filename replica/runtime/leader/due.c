@@ -38,13 +38,14 @@ static bool propose_birth(void *arg, uint64_t id)
 
 /* Publishes the new files of hosts that were cut off while creating them: nobody else sees these files, so they must
  * not keep blocking their names. They appear empty, and their writers continue when the host is back. Files of a
- * session that is about to expire go with that session. */
+ * session that is about to expire go with that session. A mount announces the silence of a reload with OP_NOOP, and
+ * its files then wait for the new worker or for the end of the session. */
 static void propose_births(struct replica *replica)
 {
     const struct session_table *table = &replica->session_table;
     for (const struct live_session *session = table->sessions; session; session = session->hh.next)
         if (table->now_ms - session->heard >= UNBORN_SILENCE_MS && session->timeout_ms > 2 * UNBORN_SILENCE_MS &&
-            !session->closing && !replica->full)
+            session->heard >= session->excused_ms && !session->closing && !replica->full)
             state_each_unborn(replica->state, session->id, propose_birth, replica);
 }
 

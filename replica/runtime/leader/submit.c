@@ -212,6 +212,8 @@ int submit_request(struct replica *replica, const struct peer_forward *from, str
     session_table_heard(&replica->session_table, session);
     if (!is_next(replica, session, from->number, attachment, peer))
         return ERR_OK;
+    if (request.kind == OP_NOOP)
+        session->excused_ms = session->heard + UNBORN_NOTICE_MS;
     const bool acceptable = request_check(&request) == ERR_OK && state_knows(replica->state, &request);
     if (!acceptable)
         propose(replica, from, session, false);

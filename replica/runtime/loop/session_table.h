@@ -22,8 +22,9 @@ struct result_run {
 
 struct live_session {
     uint64_t id;
-    uint64_t number; /* the newest proposed; the next must be one more */
-    uint64_t heard;  /* the table's now_ms of the last sign of life */
+    uint64_t number;     /* the newest proposed; the next must be one more */
+    uint64_t heard;      /* the table's now_ms of the last sign of life */
+    uint64_t excused_ms; /* A silence that begins before this running time is planned (leader/due.c). */
     struct result_run results;
     uint32_t timeout_ms;
     bool is_client;                /* The session is that of a ZooKeeper client. */

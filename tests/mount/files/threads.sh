@@ -47,6 +47,7 @@ done
 begin locks "$PACT_TESTS/contend" flock "$(repeated 2000)" "$a" "$b"
 
 for name in a b reader; do check "mount $name raises events" eventually has_heard $name; done
+check "a mount is reloaded" "$PACT_BIN/pactfs" --reload "$reader"
 old=$(leader)
 kill_replica "$old"
 start_replica "$old"

@@ -51,14 +51,13 @@ def half_rewrite(here, there):
 
 
 def new_file(here, there):
-    """The test can leave the mount without a worker for seconds. By rule 2 of WRITING, the file then appears empty."""
     fd = os.open(here / 'f', RDWR_NEW)
     os.write(fd, b'x' * 100000)
     os.fchmod(fd, 0o751)
     yield
     yield
     sync(there)
-    assert not os.listdir(there) or fresh(there / 'f') == b''
+    assert not os.listdir(there)
     os.close(fd)
     assert fresh(there / 'f') == b'x' * 100000 and (there / 'f').stat().st_mode & 0o777 == 0o751
 

@@ -32,6 +32,7 @@ check "the release is the same" grep -x "release $NEXT_RELEASE" "$A/.pact/sessio
 begin_reload "$A" start
 echo >&3
 read -rt 300 <&4 || fail "the other host cannot make its changes"
+check "a slow reload does not publish a new file" not happens_within 4 test -e "$B/new_file/f"
 check "a reload succeeds although another host changes the open files" continue_reload
 echo >&3
 read -rt 300 <&4 || fail "a program has noticed a reload"
