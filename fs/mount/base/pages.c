@@ -7,6 +7,7 @@
 #include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/mount/base/alias_id.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/notifier.h"
 #include "proto/base/memory.h"
@@ -17,6 +18,7 @@
 struct drop {
     fuse_ino_t ino, nodeid;
     struct last_byte last;
+    bool has_alias;
     bool due;   /* The file has changed since the last notification began. */
     bool taken; /* A thread is sending the notification. */
     struct drop *prev, *next;
@@ -43,21 +45,31 @@ struct pages {
 
 /* --- the threads --- */
 
+static void store_last_byte(const struct pages *pages, fuse_ino_t nodeid, struct last_byte last)
+{
+    struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last.value);
+    bytes.buf[0].mem = &last.value;
+    fuse_lowlevel_notify_store(pages->session, nodeid, (off_t)last.size - 1, &bytes, 0);
+}
+
 /* The caller holds the lock, which is released meanwhile. */
 static void notify_kernel(struct pages *pages, struct drop *drop)
 {
     drop->due = false;
     drop->taken = true;
     const fuse_ino_t nodeid = drop->nodeid;
+    const unsigned aliases = drop->has_alias ? ALIASES : 0;
     mutex_unlock(&pages->lock);
     fuse_lowlevel_notify_inval_inode(pages->session, nodeid, 0, 0);
+    for (unsigned i = 0; i < aliases; i++)
+        fuse_lowlevel_notify_inval_inode(pages->session, alias_of(drop->ino, i), 0, 0);
     mutex_lock(&pages->lock);
-    struct last_byte last = drop->last;
+    const struct last_byte last = drop->last;
     if (last.size && !drop->due && !pages->stopping) {
-        struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(sizeof last.value);
-        bytes.buf[0].mem = &last.value;
         mutex_unlock(&pages->lock);
-        fuse_lowlevel_notify_store(pages->session, nodeid, (off_t)last.size - 1, &bytes, 0);
+        store_last_byte(pages, nodeid, last);
+        for (unsigned i = 0; i < aliases; i++)
+            store_last_byte(pages, alias_of(drop->ino, i), last);
         mutex_lock(&pages->lock);
     }
     drop->taken = false;
@@ -166,7 +178,7 @@ static bool can_await(const struct pages *pages, fuse_ino_t ino)
     return drop && !is_truncating(pages, ino) && (drop->taken || pages->drop_count <= pages->thread_count);
 }
 
-void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, struct last_byte last)
+void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, bool has_alias, struct last_byte last)
 {
     struct pages *pages = mount->pages;
     struct drop *drop;
@@ -181,6 +193,7 @@ void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, st
     /* The reply to a truncation sets the kernel's size, and a late store would undo that. */
     drop->last = is_truncating(pages, ino) ? (struct last_byte){0} : last;
     drop->nodeid = nodeid;
+    drop->has_alias = has_alias;
     drop->due = true;
     if (pages->thread_count < pages->drop_count && pages->thread_count < LIMIT_PAGE_THREADS)
         add_thread(pages, mount);

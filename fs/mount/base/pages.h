@@ -23,9 +23,10 @@ struct pages *pages_new(void);
  * kernel is left behind. */
 void pages_free(struct pages *pages);
 
-/* Drops the inode's pages, and then stores its last byte. The kernel knows the inode by `nodeid`. The caller is no
- * handler's thread, and holds no lock: the kernel may come back with a request to write a page. */
-void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, struct last_byte last);
+/* Drops the inode's pages, and then stores its last byte. The kernel knows the inode by `nodeid`, and perhaps by
+ * aliases. The caller is no handler's thread, and holds no lock: the kernel may come back with a request to write a
+ * page. */
+void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, bool has_alias, struct last_byte last);
 
 /* These two follow the truncations. Call the first with each request of the kernel, as it was read, and the second with
  * the number of each reply, before it is written. */

@@ -56,6 +56,9 @@ void cache_set_busy(struct cache *cache, uint64_t parent);
  * again, uncached this time, and repeats the call (retry.h). This keeps the removed name out of the cache, where
  * nobody could expire it before the call ends. */
 bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
+/* Call this inside the gate, for a request that holds the kernel's lock of the directory. No other call is then between
+ * the two lookups of a rename into that directory (ops/alias.h). */
+void cache_note_locked(struct cache *cache, uint64_t directory);
 
 /* Returns whether a path through the directory may meet a name that is gone. Call it inside the gate. *ticket begins as
  * 0, and keeps later names from prolonging the caller's wait. */

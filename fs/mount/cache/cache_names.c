@@ -24,8 +24,9 @@ struct cache_names {
     struct mount *mount;
     struct expiry *expiry;
     _Atomic uint64_t overdue; /* The ticket of the last name that became overdue. */
-    /* The last ticket, and the directories of the names since the last wait. Only the client thread uses them. */
-    uint64_t ticket, *parents;
+    _Atomic uint64_t ticket;  /* The last ticket. */
+    /* The directories of the names since the last wait. Only the client thread uses them. */
+    uint64_t *parents;
     size_t count, room;
 };
 
@@ -103,6 +104,12 @@ uint64_t cache_names_overdue(struct cache_names *names, uint64_t ticket)
 {
     ticket = ticket ? ticket : atomic_load(&names->overdue);
     return ticket && expiry_sent(names->expiry) < ticket ? ticket : 0;
+}
+
+bool cache_names_have_expired(struct cache_names *names)
+{
+    const uint64_t ticket = atomic_load(&names->ticket);
+    return expiry_sent(names->expiry) >= ticket;
 }
 
 /* --- life --- */

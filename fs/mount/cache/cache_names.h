@@ -21,5 +21,7 @@ size_t cache_names_wait(struct cache_names *names, bool at_once, const uint64_t 
 
 /* Returns the ticket if its name has not expired yet, and else 0. Ticket 0 stands for the last overdue name. */
 uint64_t cache_names_overdue(struct cache_names *names, uint64_t ticket);
+/* Returns whether all queued names have expired. */
+bool cache_names_have_expired(struct cache_names *names);
 
 #endif

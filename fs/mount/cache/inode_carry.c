@@ -9,9 +9,10 @@
  * that are between two requests (inode_path.h). The name follows if `found_in` is set, and then the finders. */
 struct carried_lookups {
     uint64_t id, lookups, doubted_ms;
-    uint64_t found_in, moved_zxid;
+    uint64_t found_in, moved_zxid, vacated_zxid, vacated_ms, locked_zxid, alias_lookups;
     pid_t aliased_by;
-    bool seen, inherited;
+    uint8_t moves;
+    bool is_aliased, seen, inherited;
 };
 
 struct carried_finder {
@@ -66,6 +67,12 @@ static void export_lookups(const struct inodes *inodes, struct checkpoint *check
                                                .doubted_ms = inode->doubted_ms,
                                                .found_in = inode->found_in,
                                                .moved_zxid = inode->moved_zxid,
+                                               .vacated_zxid = inode->vacated_zxid,
+                                               .locked_zxid = inode->locked_zxid,
+                                               .vacated_ms = inode->vacated_ms,
+                                               .alias_lookups = inode->alias_lookups,
+                                               .moves = inode->moves,
+                                               .is_aliased = inode->is_aliased,
                                                .aliased_by = inode->aliased_by,
                                                .seen = inode->seen,
                                                .inherited = inode->inherited};
@@ -111,6 +118,12 @@ static void import_lookups(struct inodes *inodes, struct checkpoint *checkpoint)
         inode->inherited = record.inherited;
         inode->found_in = record.found_in;
         inode->moved_zxid = record.moved_zxid;
+        inode->vacated_zxid = record.vacated_zxid;
+        inode->locked_zxid = record.locked_zxid;
+        inode->vacated_ms = record.vacated_ms;
+        inode->alias_lookups = record.alias_lookups;
+        inode->moves = record.moves;
+        inode->is_aliased = record.is_aliased;
         inode->aliased_by = record.aliased_by;
         if (record.found_in)
             inode->found_as = checkpoint_get_copy(checkpoint, NULL);

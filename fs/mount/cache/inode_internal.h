@@ -44,7 +44,13 @@ struct inode {
     uint64_t found_in;      /* The directory of the last lookup that found it, or 0. */
     char *found_as;         /* The name of that lookup, which the inode owns. */
     uint64_t moved_zxid;    /* Its change_zxid when a lookup last found that another host had moved it, or 0. */
-    pid_t aliased_by;       /* The thread whose last lookup of it got an alias (ops/alias.h), or 0. */
+    uint64_t vacated_zxid;  /* When it last lost a name after a lookup had found it, or 0. */
+    uint64_t vacated_ms;    /* The same moment by CLOCK_MONOTONIC. */
+    uint64_t locked_zxid;   /* No rename into this directory holds a name that was lost up to this zxid. */
+    uint64_t alias_lookups; /* The part of `lookups` that got the alias (ops/alias.h). */
+    uint8_t moves;          /* How often vacated_zxid was set. The count wraps around. */
+    bool is_aliased;        /* The last lookup by `aliased_by` got an alias. */
+    pid_t aliased_by;       /* 0 stands for all threads outside the mount's pid namespace. */
     struct finder *finders; /* The inode owns this list. */
     struct dentry *dentry;  /* The inode owns this record (inode_dentry.h). NULL if there is none. */
     /* A file that was opened without a name and then linked has two records (inode_nodeid.h). Each names the other. The

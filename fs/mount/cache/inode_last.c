@@ -100,6 +100,16 @@ void inode_follow(struct mount *mount, uint64_t id)
     unlock_both(mount);
 }
 
+static void note_vacated(struct inode *inode, const struct state *state)
+{
+    if (!inode || !inode->found_in)
+        return;
+    inode->vacated_zxid = state_zxid(state);
+    inode->vacated_ms = clock_ms();
+    inode->moves++;
+}
+
+/* A move into a directory that the view lacks arrives as a removal. */
 void inodes_follow_changes(struct mount *mount, const struct changes *changes)
 {
     const struct state *state = lock_both(mount);
@@ -107,6 +117,8 @@ void inodes_follow_changes(struct mount *mount, const struct changes *changes)
         const struct change *change = &changes->list[i];
         if (change->kind == CHANGE_SESSION_OPEN || change->kind == CHANGE_SESSION_CLOSE)
             continue;
+        if (change->kind == CHANGE_RENAME || change->kind == CHANGE_DELETE)
+            note_vacated(inode_find(mount->inodes, change->id), state);
         follow_id(mount->inodes, state, change->id);
         follow_id(mount->inodes, state, change->parent);
         follow_id(mount->inodes, state, change->to_parent);
@@ -117,8 +129,10 @@ void inodes_follow_changes(struct mount *mount, const struct changes *changes)
 void inodes_follow_all(struct mount *mount)
 {
     const struct state *state = lock_both(mount);
-    for (struct inode *inode = mount->inodes->table; inode; inode = inode->hh.next)
+    for (struct inode *inode = mount->inodes->table; inode; inode = inode->hh.next) {
+        note_vacated(inode, state);
         follow_node(mount->inodes, inode, state_node(state, inode->id));
+    }
     unlock_both(mount);
 }
 

@@ -1,9 +1,11 @@
 #include "fs/mount/cache/inode_nodeid.h"
 
+#include "fs/mount/base/alias_id.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/mount.h"
 #include "fs/mount/cache/inode_internal.h"
+#include "fs/mount/cache/inode_path.h"
 
 /* Returns NULL if all slots are in use. */
 static struct handover_named *take_slot(struct inodes *inodes)
@@ -57,7 +59,9 @@ bool inode_reply(fuse_req_t req, const struct fuse_entry_param *entry, const str
     struct fuse_entry_param sent = *entry;
     sent.ino = inodes_nodeid(mount->inodes, entry->ino);
     const int error = created ? fuse_reply_create(req, &sent, created) : fuse_reply_entry(req, &sent);
-    if (error)
+    if (error && alias_is(sent.ino))
+        inodes_forget_alias(mount->inodes, alias_resolve(sent.ino), 1);
+    else if (error)
         inodes_count(mount->inodes, znode_of(mount, entry->ino), -1);
     return !error;
 }

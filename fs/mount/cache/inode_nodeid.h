@@ -3,7 +3,7 @@
  * A znode's node ID is inode_of (inode_attr.h), with one exception. A file from open(O_TMPFILE) gets a node ID before
  * it is a znode (base/unnamed.h), and keeps that node ID for as long as the kernel has the inode. A second node ID
  * would give the file a second size and a second page cache in the kernel. ops/alias.h gives a second one all the same,
- * but only for one rename(2).
+ * and takes care of both.
  *
  * The rest of the mount uses inode_of. So requests are translated when they are read, and entries, notifications and
  * the file handles of ghosts when they are sent. The functions are thread-safe. */

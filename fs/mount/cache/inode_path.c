@@ -5,8 +5,10 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "fs/mount/base/alias_id.h"
 #include "fs/mount/cache/inode_internal.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "proto/os/clock.h"
 
 /* Removes the thread's record and all that have ended. Returns whether the thread had one that was still valid. */
@@ -37,19 +39,24 @@ void inode_free_path(struct inode *inode)
     free(inode->found_as);
 }
 
+static void note_found(struct inode *inode, pid_t tid, uint64_t parent, const char *name)
+{
+    take_finder(inode, tid);
+    inode->found_in = parent;
+    if (!inode->found_as || strcmp(inode->found_as, name) != 0) {
+        free(inode->found_as);
+        inode->found_as = mem_text(name);
+    }
+}
+
 void inodes_found(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name)
 {
     mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
     if (inode) {
-        take_finder(inode, tid);
+        note_found(inode, tid, parent, name);
         inode_free_dentry(inode);
-        inode->found_in = parent;
-        inode->aliased_by = inode->aliased_by == tid ? 0 : inode->aliased_by;
-    }
-    if (inode && (!inode->found_as || strcmp(inode->found_as, name) != 0)) {
-        free(inode->found_as);
-        inode->found_as = mem_text(name);
+        inode->is_aliased &= inode->aliased_by != tid;
     }
     mutex_unlock(&inodes->lock);
 }
@@ -76,22 +83,68 @@ uint64_t inodes_found_moved(struct inodes *inodes, uint64_t id, uint64_t zxid)
     return zxid;
 }
 
-void inodes_set_aliased(struct inodes *inodes, uint64_t id, pid_t tid)
+fuse_ino_t inodes_found_alias(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name)
+{
+    mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find_or_add(inodes, id);
+    note_found(inode, tid, parent, name);
+    inode->alias_lookups++;
+    inode->is_aliased = true;
+    inode->aliased_by = tid;
+    const fuse_ino_t alias = alias_of(id, inode->moves);
+    mutex_unlock(&inodes->lock);
+    return alias;
+}
+
+/* A worker that has taken over from a killed one has not counted all aliases. */
+void inodes_forget_alias(struct inodes *inodes, uint64_t id, uint64_t count)
 {
     mutex_lock(&inodes->lock);
     struct inode *inode = inode_find(inodes, id);
+    const uint64_t counted = inode ? number_min(count, inode->alias_lookups) : 0;
     if (inode)
-        inode->aliased_by = tid;
+        inode->alias_lookups -= counted;
     mutex_unlock(&inodes->lock);
+    if (counted)
+        inodes_count(inodes, id, -(int64_t)counted);
+}
+
+bool inodes_has_alias(struct inodes *inodes, uint64_t id)
+{
+    mutex_lock(&inodes->lock);
+    const struct inode *inode = inode_find(inodes, id);
+    const bool has_alias = inode && inode->alias_lookups;
+    mutex_unlock(&inodes->lock);
+    return has_alias;
 }
 
 bool inodes_is_aliased(struct inodes *inodes, uint64_t id, pid_t tid)
 {
     mutex_lock(&inodes->lock);
     const struct inode *inode = inode_find(inodes, id);
-    const bool is_aliased = inode && tid && inode->aliased_by == tid;
+    const bool is_aliased = inode && inode->alias_lookups && inode->is_aliased && inode->aliased_by == tid;
     mutex_unlock(&inodes->lock);
     return is_aliased;
+}
+
+struct vacated_name inodes_vacated(struct inodes *inodes, uint64_t id, uint64_t parent)
+{
+    struct vacated_name vacated = {0};
+    mutex_lock(&inodes->lock);
+    const struct inode *inode = inode_find(inodes, id), *directory = inode_find(inodes, parent);
+    if (inode && (!directory || directory->locked_zxid < inode->vacated_zxid))
+        vacated = (struct vacated_name){inode->vacated_zxid, inode->vacated_ms};
+    mutex_unlock(&inodes->lock);
+    return vacated;
+}
+
+void inodes_set_locked(struct inodes *inodes, uint64_t directory, uint64_t zxid)
+{
+    mutex_lock(&inodes->lock);
+    struct inode *inode = inode_find(inodes, directory);
+    if (inode)
+        inode->locked_zxid = zxid;
+    mutex_unlock(&inodes->lock);
 }
 
 void inodes_set_current(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t until_ms)

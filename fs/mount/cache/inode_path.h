@@ -18,9 +18,25 @@ uint64_t inodes_found_as(struct inodes *inodes, uint64_t id, char name[LIMIT_NAM
 /* Records that a lookup has found the inode moved, as of this zxid. With 0 it records nothing. Returns the last such
  * zxid, or 0. */
 uint64_t inodes_found_moved(struct inodes *inodes, uint64_t id, uint64_t zxid);
-/* Records that the thread has got an alias of the inode. Its next lookup of the inode ends the record. */
-void inodes_set_aliased(struct inodes *inodes, uint64_t id, pid_t tid);
+/* Works like inodes_found for a lookup that gets an alias (ops/alias.h), and returns that alias. It counts the entry
+ * for the alias, after inode_entry has counted the entry for the inode. */
+fuse_ino_t inodes_found_alias(struct inodes *inodes, uint64_t id, pid_t tid, uint64_t parent, const char *name);
+/* Takes back both counts. */
+void inodes_forget_alias(struct inodes *inodes, uint64_t id, uint64_t count);
+/* Returns whether the kernel has an alias of the inode. */
+bool inodes_has_alias(struct inodes *inodes, uint64_t id);
+/* Returns whether the thread's last lookup of the inode got the alias. */
 bool inodes_is_aliased(struct inodes *inodes, uint64_t id, pid_t tid);
+
+/* When an inode has lost a name that a process had looked up. */
+struct vacated_name {
+    uint64_t zxid;  /* 0 if there is no such name. */
+    uint64_t at_ms; /* CLOCK_MONOTONIC */
+};
+/* Returns the inode's last such name, if a rename into `parent` may still hold that name. */
+struct vacated_name inodes_vacated(struct inodes *inodes, uint64_t id, uint64_t parent);
+/* Records that no rename into the directory holds a name that was lost up to `zxid`. */
+void inodes_set_locked(struct inodes *inodes, uint64_t directory, uint64_t zxid);
 
 /* Records that the thread's path to the inode is current. The record ends at `until_ms` (CLOCK_MONOTONIC). The inode's
  * name is not cached until then, so a later call of the thread begins with a lookup, which ends the record too. */

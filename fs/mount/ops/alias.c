@@ -3,58 +3,79 @@
 #include <string.h>
 
 #include "fs/mount/base/handover.h"
-#include "fs/mount/base/inode_attr.h"
+#include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_dentry.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/processes/inquiry.h"
+#include "proto/os/clock.h"
 
-#define ALIAS_BIT (1ULL << 59) /* The higher bits belong to versions, unnamed files, the past and control files. */
-
-bool alias_is(fuse_ino_t nodeid)
-{
-    return nodeid / ALIAS_BIT == 1;
-}
-
-fuse_ino_t alias_resolve(fuse_ino_t nodeid)
-{
-    return alias_is(nodeid) ? nodeid - ALIAS_BIT : nodeid;
-}
-
-/* Returns whether the kernel has found the znode last under another name. */
-static bool has_moved(struct mount *mount, uint64_t parent, const char *name, uint64_t id)
+/* If the kernel has found the znode last under another name, returns the directory of that name. Otherwise returns 0.
+ */
+static uint64_t moved_from(struct mount *mount, uint64_t parent, const char *name, uint64_t id)
 {
     char known[LIMIT_NAME_BYTES + 1];
     uint64_t known_in = inodes_dentry(mount->inodes, id, known);
     if (!known_in)
         known_in = inodes_found_as(mount->inodes, id, known);
-    return known_in && (known_in != parent || strcmp(known, name) != 0);
+    return known_in == parent && !strcmp(known, name) ? 0 : known_in;
+}
+
+static uint64_t announced_zxid(struct mount *mount)
+{
+    return ghosts_work(atomic_load(&mount->ghosts)) ? atomic_load(&mount->handover->announced) : 0;
 }
 
 /* The event of a move needs the locks that a rename holds between its lookups, so only an unannounced move counts. If a
  * file has replaced a cached one, another thread can find the file first, so the inode remembers the move. */
 static bool may_be_between_lookups(struct mount *mount, uint64_t parent, const char *name, const struct node_stat *stat)
 {
-    const uint64_t announced = ghosts_work(atomic_load(&mount->ghosts)) ? atomic_load(&mount->handover->announced) : 0;
+    const uint64_t announced = announced_zxid(mount);
     if (stat->change_zxid <= announced)
         return false;
-    const bool moved = has_moved(mount, parent, name, stat->id);
+    const bool moved = moved_from(mount, parent, name, stat->id);
     return stat->kind == KIND_DIRECTORY
                ? moved
                : inodes_found_moved(mount->inodes, stat->id, moved ? stat->change_zxid : 0) > announced;
 }
 
-bool alias_reply(fuse_req_t req, uint64_t parent, const char *name, const struct node_stat *stat)
+/* The kernel cannot give a directory another parent during a rename, and fails that lookup itself. Without ghosts, only
+ * time ends the doubt. */
+static enum alias_need judge_hidden(struct mount *mount, uint64_t parent, const char *name,
+                                    const struct node_stat *stat)
+{
+    const struct vacated_name vacated = inodes_vacated(mount->inodes, stat->id, parent);
+    if (vacated.zxid <= announced_zxid(mount) ||
+        (stat->kind == KIND_DIRECTORY && moved_from(mount, parent, name, stat->id) != parent))
+        return ALIAS_NEEDLESS;
+    if (ghosts_work(atomic_load(&mount->ghosts)))
+        return ALIAS_DOUBTFUL;
+    return clock_ms() < vacated.at_ms + (uint64_t)(CACHE_S * 1000) + PATH_STALL_MS ? ALIAS_NEEDED : ALIAS_NEEDLESS;
+}
+
+enum alias_need alias_judge(fuse_req_t req, uint64_t parent, const char *name, const struct node_stat *stat)
 {
     struct mount *mount = mount_of(req);
-    const pid_t tid = fuse_req_ctx(req)->pid;
-    if (!may_be_between_lookups(mount, parent, name, stat) || inquire_renames(tid) != ANSWER_YES)
-        return false;
-    inodes_set_aliased(mount->inodes, stat->id, tid);
-    struct fuse_entry_param entry = {.ino = stat->id | ALIAS_BIT};
-    inode_attr(mount, stat, &entry.attr);
-    fuse_reply_entry(req, &entry);
-    return true;
+    if (!may_be_between_lookups(mount, parent, name, stat))
+        return ALIAS_NEEDLESS;
+    const enum answer renames = inquire_renames(fuse_req_ctx(req)->pid);
+    if (renames == ANSWER_UNKNOWN)
+        return judge_hidden(mount, parent, name, stat);
+    return renames == ANSWER_YES ? ALIAS_NEEDED : ALIAS_NEEDLESS;
+}
+
+/* The inode itself keeps its old name in the kernel. It would also keep its cached attributes after a write through the
+ * alias. */
+fuse_ino_t alias_found(fuse_req_t req, uint64_t parent, const char *name, uint64_t id)
+{
+    struct mount *mount = mount_of(req);
+    char old_name[LIMIT_NAME_BYTES + 1];
+    const uint64_t old_parent = inodes_found_as(mount->inodes, id, old_name);
+    if (old_parent)
+        inodes_begin_dentry(mount->inodes, id, old_parent, old_name);
+    const fuse_ino_t alias = inodes_found_alias(mount->inodes, id, fuse_req_ctx(req)->pid, parent, name);
+    cache_forget_attr(mount, id);
+    return alias;
 }
 
 bool alias_is_used(fuse_req_t req, uint64_t parent, const char *name)

@@ -1,5 +1,6 @@
 #include "fs/mount/ops/ghost_route.h"
 
+#include "fs/mount/base/inode_attr.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/events/ghost_exec.h"
@@ -9,7 +10,9 @@
 static const struct fuse_lowlevel_ops *real;
 
 /* Replies that the kernel may cache are sent inside the gate of cache.h. */
-#define IN_GATE(answer) (cache_begin_read(mount->cache), answer, cache_end_read(mount->cache))
+#define IN_GATE(answer)            (cache_begin_read(mount->cache), answer, cache_end_read(mount->cache))
+/* The kernel holds the directory's lock until such a request is answered. */
+#define LOCKING(directory, answer) (IN_GATE(cache_note_locked(mount->cache, znode_of(mount, directory))), answer)
 
 #define ROUTE(op, answer, parameters, arguments)                                                                       \
     static void route_##op parameters                                                                                  \
@@ -28,23 +31,23 @@ ROUTE(getattr, IN_GATE(ghost_getattr(mount, req, ino)), (fuse_req_t req, fuse_in
 ROUTE(setattr, ghost_setattr(mount, req, ino),
       (fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi),
       (req, ino, attr, to_set, fi))
-ROUTE(create, ghost_create(mount, req, parent, name, fi),
+ROUTE(create, LOCKING(parent, ghost_create(mount, req, parent, name, fi)),
       (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *fi),
       (req, parent, name, mode, fi))
-ROUTE(mkdir, ghost_mkdir(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode),
-      (req, parent, name, mode))
-ROUTE(mknod, ghost_mknod(mount, req, parent, name, mode),
+ROUTE(mkdir, LOCKING(parent, ghost_mkdir(mount, req, parent, name)),
+      (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode), (req, parent, name, mode))
+ROUTE(mknod, LOCKING(parent, ghost_mknod(mount, req, parent, name, mode)),
       (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t device),
       (req, parent, name, mode, device))
-ROUTE(symlink, ghost_symlink(mount, req, parent, name),
+ROUTE(symlink, LOCKING(parent, ghost_symlink(mount, req, parent, name)),
       (fuse_req_t req, const char *target, fuse_ino_t parent, const char *name), (req, target, parent, name))
-ROUTE(link, ghost_link(mount, req, parent, name), (fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name),
-      (req, ino, parent, name))
-ROUTE(unlink, ghost_remove(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name),
-      (req, parent, name))
-ROUTE(rmdir, ghost_remove(mount, req, parent, name), (fuse_req_t req, fuse_ino_t parent, const char *name),
-      (req, parent, name))
-ROUTE(rename, ghost_rename(mount, req, parent, name),
+ROUTE(link, LOCKING(parent, ghost_link(mount, req, parent, name)),
+      (fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name), (req, ino, parent, name))
+ROUTE(unlink, LOCKING(parent, ghost_remove(mount, req, parent, name)),
+      (fuse_req_t req, fuse_ino_t parent, const char *name), (req, parent, name))
+ROUTE(rmdir, LOCKING(parent, ghost_remove(mount, req, parent, name)),
+      (fuse_req_t req, fuse_ino_t parent, const char *name), (req, parent, name))
+ROUTE(rename, LOCKING(to, ghost_rename(mount, req, parent, name)),
       (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t to, const char *to_name, unsigned flags),
       (req, parent, name, to, to_name, flags))
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/mount/base/alias_id.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
@@ -13,7 +14,6 @@
 #include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/route.h"
-#include "fs/mount/ops/alias.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/worker/early_status.h"

@@ -1,6 +1,7 @@
-"""claims.py KIND DIRECTORY-ON-A DIRECTORY-ON-B COUNT - the workers of claims.sh."""
+"""claims.py KIND DIRECTORY-ON-A DIRECTORY-ON-B COUNT - the workers of claims.sh and claims_hidden.sh."""
 import contextlib
 import ctypes
+import mmap
 import os
 import random
 import select
@@ -13,7 +14,7 @@ from process import Process
 
 KIND, COUNT = sys.argv[1], int(sys.argv[4])
 A, B = (f'{host}/{KIND}' for host in sys.argv[2:4])
-IN_DELETE_SELF = 0x400
+IN_MOVED_TO, IN_DELETE_SELF = 0x80, 0x400
 
 
 def claim(host, source, target, lag_s):
@@ -34,7 +35,7 @@ def poll(path):
 
 def race():
     for job in range(COUNT):
-        (os.mkdir if KIND == 'directories' else os.mknod)(f'{A}/queue/{job}')
+        (os.mkdir if KIND in ('directories', 'in_place') else os.mknod)(f'{A}/queue/{job}')
         if KIND == 'links':
             os.link(f'{A}/queue/{job}', f'{A}/queue/{job}.link')
     calls.catch_up(B)
@@ -42,13 +43,37 @@ def race():
         Process().begin(poll, f'{B}/claimed/current')
     workers, dice = [(Process(), host) for host in (A, B, A, B)], random.Random(os.environ['PACT_SEED'])
     for job in range(COUNT):
-        target = 'claimed/current' if KIND == 'one_name' else f'claimed/{job}'
+        target = {'one_name': 'claimed/current', 'in_place': f'queue/{job}.claimed'}.get(KIND, f'claimed/{job}')
         for worker, host in workers:
             worker.begin(claim, host, f'queue/{job}', target, dice.uniform(0, 0.002))
         results = sorted(worker.result() for worker, _ in workers)
         assert results == ['ENOENT'] * 3 + ['won'], (job, results)
     calls.catch_up(A)
     assert not [name for name in os.listdir(f'{A}/queue') if name.isdigit()]
+
+
+def cross():
+    """Two hosts rename different files to one name. The kernel has cached B's source, so B's call is repeated."""
+    workers, dice = (Process(), Process()), random.Random(os.environ['PACT_SEED'])
+    for job in range(COUNT):
+        os.mkdir(f'{A}/queue/{job}')
+        for name in 'ab':
+            os.mknod(f'{A}/queue/{job}/{name}')
+    calls.catch_up(B)
+    lag_s = 0
+    for job in range(COUNT):
+        for name in 'ab':
+            os.stat(f'{B}/queue/{job}/{name}')
+        began = time.monotonic()
+        workers[0].begin(claim, A, f'queue/{job}/a', f'claimed/{job}', 0)
+        workers[1].begin(claim, B, f'queue/{job}/b', f'claimed/{job}', dice.uniform(0, lag_s))
+        first, lag_s = workers[0].result(), time.monotonic() - began
+        assert (results := (first, workers[1].result())) == ('won', 'won'), (job, results)
+
+
+def await_removal(events, job):
+    for event in 'IN_DELETE_SELF', 'IN_IGNORED':
+        assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
 
 
 def replace_watched():
@@ -61,14 +86,61 @@ def replace_watched():
         calls.catch_up(A)
         os.rename(f'{A}/queue/old', f'{A}/claimed/{job}')
         os.rename(f'{B}/queue/new', f'{B}/claimed/{job}')
-        for event in 'IN_DELETE_SELF', 'IN_IGNORED':
-            assert select.select([events], [], [], 60)[0] and os.read(events, 16), (job, event)
+        await_removal(events, job)
+
+
+def moves(libc):
+    """Begins a move on A after B has used the old name. Yields the job, the new name, and an inotify descriptor that gets the
+    event of the move on B."""
+    mover, arrivals = Process(), libc.inotify_init()
+    for directory in 'queue', 'claimed':
+        assert libc.inotify_add_watch(arrivals, f'{B}/{directory}'.encode(), IN_MOVED_TO) > 0
+    for job in range(COUNT):
+        source, target = f'queue/{job}', f'claimed/{job}' if job % 2 else f'queue/{job}.moved'
+        (os.mkdir if KIND == 'moved' and job % 3 == 0 else os.mknod)(f'{A}/{source}')
+        calls.catch_up(B)
+        os.stat(f'{B}/{source}')
+        mover.begin(os.rename, f'{A}/{source}', f'{A}/{target}')
+        yield job, target, arrivals
+        mover.result()
+
+
+def watch_moved():
+    """The program looks for the new name without a pause, and so finds that name before its event."""
+    libc = ctypes.CDLL(None)
+    events = libc.inotify_init()
+    for job, target, arrivals in moves(libc):
+        while not os.path.exists(f'{B}/{target}'):
+            pass
+        assert select.select([arrivals], [], [], 60)[0] and os.read(arrivals, 4096), job
+        assert libc.inotify_add_watch(events, f'{B}/{target}'.encode(), IN_DELETE_SELF) > 0
+        (os.unlink if job % 3 else os.rmdir)(f'{A}/{target}')
+        await_removal(events, job)
+
+
+def open_moved():
+    """The file is opened before the event of its move. Its size and its pages must follow the writes of both hosts."""
+    for job, target, _ in moves(ctypes.CDLL(None)):
+        fd = None
+        while fd is None:
+            with contextlib.suppress(FileNotFoundError):
+                fd = os.open(f'{B}/{target}', os.O_RDWR | os.O_SYNC)
+        os.chmod(f'{B}/{target}', 0o640)
+        os.write(fd, b'old')
+        assert os.stat(f'{B}/{target}').st_size == 3, job
+        with mmap.mmap(fd, 3, mmap.MAP_PRIVATE, mmap.PROT_READ) as pages:
+            assert pages[:] == b'old' and os.fstat(fd).st_size == 3, job
+            with open(f'{A}/{target}', 'r+b') as file:
+                file.write(b'newer')
+            calls.catch_up(B)
+            assert (seen := (pages[:], os.fstat(fd).st_size)) == (b'new', 5), (job, seen)
+        os.close(fd)
 
 
 for directory in 'queue', 'claimed':
     os.makedirs(f'{A}/{directory}')
 calls.catch_up(sys.argv[3])
 try:
-    replace_watched() if KIND == 'watched' else race()
+    {'crossing': cross, 'watched': replace_watched, 'moved': watch_moved, 'opened': open_moved}.get(KIND, race)()
 finally:
     Process.kill_all()

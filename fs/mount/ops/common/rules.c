@@ -6,6 +6,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/inode_nodeid.h"
+#include "fs/mount/cache/inode_path.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/ops/common/attr.h"
@@ -80,7 +81,7 @@ void mount_drop_pages(struct mount *mount, uint64_t id)
     const bool open = files_is_open(mount->files, ino);
     if (open) /* An open file may still be mapped. */
         inodes_set_paged(mount->inodes, id);
-    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino),
+    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), inodes_has_alias(mount->inodes, id),
                open ? last_byte_of(mount, id, files_has_writers(mount->files, ino)) : (struct last_byte){0});
 }
 
@@ -89,7 +90,8 @@ void mount_restore_pages(struct mount *mount, uint64_t id)
     const fuse_ino_t ino = inode_of(mount, id);
     struct node_stat stat = {0};
     const bool is_written = files_show(mount, ino, &stat);
-    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), last_byte_of(mount, id, is_written));
+    pages_drop(mount, ino, inodes_nodeid(mount->inodes, ino), inodes_has_alias(mount->inodes, id),
+               last_byte_of(mount, id, is_written));
 }
 
 void reply_entry(fuse_req_t req, const struct node_stat *stat)
