@@ -49,6 +49,8 @@ listener = socket.create_server((sys.argv[4], int(sys.argv[1])) if len(sys.argv)
 print(listener.getsockname()[1], flush=True)
 while True:
     near = listener.accept()[0]
+    if len(sys.argv) > 4:  # A new ZooKeeper leader opens its port only while its followers' first packets are under way.
+        time.sleep(DELAY_S)
     try:
         far = socket.create_connection(('127.0.0.1', int(sys.argv[1])))
     except ConnectionError:

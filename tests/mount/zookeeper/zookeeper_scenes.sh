@@ -2,7 +2,6 @@
 # The Java, C, Python and Node clients meet the same faults with Debian's ZooKeeper and with pactd. With pactd, the clients may
 # have no more disconnects, expired sessions, failed calls or late events. The test prints the table of docs/from-zookeeper.md.
 # SCENES=REGEX chooses scenes of scenes/play.py. BESIDE=DIR adds a column for the pactd in that directory.
-# Label: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 here=$(realpath "$(dirname "$0")/scenes")
