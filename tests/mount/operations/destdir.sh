@@ -6,9 +6,9 @@
 stage=$WORK/stage prefix=$WORK/prefix
 
 # Installing writes into the build directory, as making a package does.
-mkdir "$WORK/build" && ln -s "$PACT_BIN" "$WORK/build/quickstart"
+mkdir "$WORK/build" && ln -s "$PACT_BIN" "$WORK/build/package"
 check "it is installed" flock "$PACT_BIN" env -C "$WORK" DESTDIR="$stage" sh -ec "$(example install.md 'cmake --install') --prefix $prefix
-    cp build/quickstart/install_manifest.txt ."
+    cp build/package/install_manifest.txt ."
 check "not at the prefix itself" test ! -e "$prefix"
 check "the release notes are installed" test -s "$stage$prefix/share/doc/pactfs/RELEASES.md"
 check "the unit names the prefix" grep -q "^ExecStart=$prefix/bin/pactd " "$stage$prefix/lib/systemd/system/pactd.service"
@@ -30,6 +30,6 @@ DATA=$WORK/embedded start_embedded "$WORK/mnt"
 check "a recipe runs by name" env PATH="$prefix/bin:$PATH" pactfs-priority-queue "$WORK/mnt/queue" put 0 <<<first
 check "a recipe runs among the examples" "$prefix/share/doc/pactfs/examples/priority-queue" "$WORK/mnt/queue" put 1 <<<second
 stop_mount "$WORK/mnt"
-check "it is uninstalled" sh -c "$(example install.md 'xargs rm' | sed "s,build/quickstart,$WORK,")"
+check "it is uninstalled" sh -c "$(example install.md 'xargs rm' | sed "s,build/package,$WORK,")"
 check "no file is left" test -z "$(find "$prefix" ! -type d)"
 finish

@@ -25,7 +25,8 @@ cp -a /etc "$scratch/etc" # The copy keeps the pages' commands from changing the
 rm -rf "$scratch/etc/pactfs"
 mount --bind "$scratch/etc" /etc
 tests/mount/support/loopback_up || exit
-export PATH=$PACT_BIN:$PATH LC_ALL=C
+export LC_ALL=C
+[[ $page == README.md ]] || PATH=$PACT_BIN:$PATH
 if [[ $page == README.md ]]; then
     examples/quickstart >"$scratch/quickstart" 2>&1 || { echo "FAIL: quickstart" && cat "$scratch/quickstart" && exit 1; }
 elif [[ $page != docs/tour.md ]]; then
@@ -35,7 +36,7 @@ elif [[ $page != docs/tour.md ]]; then
     pactfs -o session_timeout=4s,key=/var/lib/pactfs/mount.key "$(</var/lib/pactfs/address)" /mnt/other
 fi
 mkdir "$scratch/home" "$scratch/bin"
-cd "$scratch/home"
+[[ $page == README.md ]] || cd "$scratch/home"
 set +eu +o pipefail -m # A reader's shell has these settings.
 
 # The pages do not show the shell's messages about jobs that have ended.
@@ -49,11 +50,23 @@ matches() {
     [[ $(grep -vE "$job_notices" "$scratch/output") == ${pattern//…/*} ]]
 }
 
+# run_as_typed COMMAND EXPECTED: the README has no loops that wait, because a person is slower than the mounts and the jobs.
+run_as_typed() {
+    local deadline=$((SECONDS + 60))
+    : >"$scratch/output"
+    sync /mnt/pact /mnt/other
+    eval "$1" >>"$scratch/output" 2>&1 </dev/null
+    until matches "$2" || ((SECONDS > deadline)); do
+        sleep 0.05
+        [[ $1 != 'ls '* ]] || eval "$1" >"$scratch/output" 2>&1
+    done
+}
+
 # check COMMAND EXPECTED: runs the command in this shell, so that jobs and variables last as they do for a reader
 check() {
     commands=$((commands + 1))
     echo "# $1"
-    eval "$1" >"$scratch/output" 2>&1 </dev/null
+    if [[ $page == README.md ]]; then run_as_typed "$@"; else eval "$1" >"$scratch/output" 2>&1 </dev/null; fi
     matches "$2" && return
     printf 'FAIL: %s says\n$ %s\n%s\nand it printed\n%s\n' "$page" "$1" "$2" "$(<"$scratch/output")"
     exit 1
@@ -102,7 +115,11 @@ run_crontab() {
 commands=0 PATH=$scratch/bin:$PATH
 run_page
 case $page in
-README.md) run_crontab ;;
+README.md)
+    run_crontab
+    check 'examples/quickstart 2>&1 | tail -n 1' 'The mount stays …'
+    check 'examples/quickstart --stop; pgrep -a -r D,R,S ^pact' 'Unmounted … with examples/quickstart.'
+    ;;
 docs/from-etcd.md) copy_from_etcd ;;
 docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
 esac
