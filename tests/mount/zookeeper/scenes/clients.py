@@ -78,7 +78,7 @@ class Clients:
     def __init__(self, stack):
         self.libraries = [Library(stack, name, roles) for name in LIBRARIES for roles in ROLES]
         self.sessions = [session for library in self.libraries for session in library.sessions]
-        retry = KazooRetry(max_tries=600, delay=0.05, backoff=1)
+        retry = KazooRetry(max_tries=6000, delay=0.05, backoff=1)
         self.publisher = KazooClient(SERVERS, timeout=30, connection_retry=retry, command_retry=retry)
         self.publisher.start(60)
         stack.callback(self.publisher.stop)
