@@ -104,6 +104,19 @@ END
     check "cat app/.pact/data app/name 'app/two words' plain" $'all\nbatman\nx\ny'
 }
 
+# Runs the script that copies the keys of a Consul twice, with a stand-in for consul. A key that ends with a slash is a folder.
+copy_from_consul() {
+    cat >"$scratch/bin/consul" <<'END'
+#!/bin/bash
+[[ $* == 'kv export' ]] && jq -n '{app: "all", "app/": "", "app/a {seq}": "x\u0000y\n", "app/empty": "", "folder/": ""} |
+    to_entries | map({key, flags: 0, value: (.value | @base64)})'
+END
+    chmod +x "$scratch/bin/consul"
+    for _ in 1 2; do check "$("$root/tests/mount/support/example" from-consul.md 'kv export')" ''; done
+    check "pactctl get '/app/a {seq}' | cat -A" 'x^@y$'
+    check 'sync /mnt/pact; cat -A /mnt/pact/app/{.pact/data,empty}; rmdir /mnt/pact/folder' all
+}
+
 # Runs the command of the crontab's line, with a job that tries the lock from the other host.
 run_crontab() {
     printf '#!/bin/sh\nflock -n /mnt/other/report.lock true || echo alone\n' >"$scratch/bin/make-report"
@@ -120,6 +133,7 @@ README.md)
     check 'examples/quickstart 2>&1 | tail -n 1' 'The mount stays …'
     check 'examples/quickstart --stop; pgrep -a -r D,R,S ^pact' 'Unmounted … with examples/quickstart.'
     ;;
+docs/from-consul.md) copy_from_consul ;;
 docs/from-etcd.md) copy_from_etcd ;;
 docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
 esac
