@@ -30,7 +30,7 @@ options() { grep -oE -- '(^|[[:space:],[])--[a-z][a-z-]+' | grep -oE -- '--[a-z-
 text_of() { mandoc -T utf8 "$1" | sed 's/.\x08//g'; }
 
 help_of() { if [[ $1 == pactctl ]]; then "$build/pactctl" help all; else "$build/$1" --help; fi; }
-helps=$(for program in pactd pactfs pactctl pactfs-recipes; do help_of $program; done)
+helps=$(for program in pactd pactfs pactctl pactfs-{config-render,service-registry}; do help_of "$program"; done)
 for page in "$man"/{pactd.8,pactfs.8,pactctl.1,pactfs-recipes.1}; do
     text=$(text_of "$page")
     while read -r option; do
