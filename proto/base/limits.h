@@ -239,8 +239,9 @@
 #define LIMIT_TAR_MAP_NUMBERS  16384u        /* offsets and lengths of one sparse file */
 
 /* The port for monitoring. */
-#define LIMIT_HTTP_CONNECTIONS 64u    /* Further connections wait. */
-#define LIMIT_HTTP_WAIT_MS     10000u /* for a request to arrive, and for its answer to leave */
+#define LIMIT_HTTP_CONNECTIONS  64u    /* Further connections wait. */
+#define LIMIT_HTTP_HEADER_BYTES 81920u /* of a request, with its first line */
+#define LIMIT_HTTP_WAIT_MS      10000u /* for a request to arrive, and for its answer to leave */
 
 /* The log. */
 #define LOG_SEGMENT_BYTES          (8u * MIB)
