@@ -14,7 +14,7 @@ refuse() { # PROGRAM PATTERN
     ! grep -E "^lib($2)[.]" <<<"$libraries" || { echo "FAIL: $1 loads the libraries above"; exit 1; }
 }
 
-refuse pactctl 'archive|crypto|ssl|uv|http_parser|sasl2|fuse3'
+refuse pactctl 'archive|crypto|ssl|uv|llhttp|sasl2|fuse3'
 refuse pactd 'archive|gnutls|fuse3'
-refuse pactfs 'archive|gnutls|http_parser|sasl2|krb5'
+refuse pactfs 'archive|gnutls|llhttp|sasl2|krb5'
 echo "loaded libraries: no program loads one that it should not"

@@ -1,14 +1,14 @@
-/* http_server.h - answers GET and HEAD in a libuv loop. The library http-parser reads the requests. Debian's embeddable
- * HTTP servers need a second TLS library or an event loop of their own. */
+/* http_server.h - answers GET and HEAD in a libuv loop. The library llhttp reads the requests;
+ * replica/DESIGN.md says why. */
 #ifndef PACT_HTTP_SERVER_H
 #define PACT_HTTP_SERVER_H
 
-#include <http_parser.h>
+#include <llhttp.h>
 #include <stdio.h>
 #include <uv.h>
 
 struct http_answer {
-    enum http_status status;
+    llhttp_status_t status;
     const char *type; /* The value of Content-Type, a constant. */
 };
 

@@ -11,13 +11,14 @@
 new_root cross bookworm
 add_sources cross
 inside cross 'dpkg --add-architecture arm64; dpkg --add-architecture armhf; apt-get update
-    apt-get install -y --no-install-recommends cmake ninja-build lowdown protobuf-c-compiler uthash-dev qemu-user-static' >"$WORK/said" ||
+    apt-get install -y --no-install-recommends cmake ninja-build lowdown protobuf-c-compiler uthash-dev node-llhttp \
+        qemu-user-static' >"$WORK/said" ||
     skip "the tools cannot be installed: $(tail -n 1 "$WORK/said")"
 
 # compile ARCHITECTURE TRIPLET QEMU: also makes $WORK/ARCHITECTURE, with scripts that run the programs under QEMU
 compile() {
     local program libraries
-    libraries=$("$SOURCES/examples/packages" --list | sed -nE "s/^(lib.*-dev|zlib1g-dev|pkg-config)$/&:$1/p" | xargs)
+    libraries=$(DEBIAN_RELEASE=12 "$SOURCES/examples/packages" --list | sed -nE "s/^(lib.*-dev|zlib1g-dev|pkg-config)$/&:$1/p" | xargs)
     inside cross "apt-get install -y --no-install-recommends gcc-$2 $libraries
         PKG_CONFIG=$2-pkg-config cmake -S . -B build/$1 -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER=$2-gcc \
             -DPACT_TESTS=OFF -DPACT_WERROR=ON

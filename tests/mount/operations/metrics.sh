@@ -51,9 +51,24 @@ check "pipelined requests are answered in order, and HEAD without a body" test '
     'HEAD /health HTTP/1.1\r\n\r\nPUT / HTTP/1.1\r\nContent-Length: 3\r\n\r\nabcGET /x HTTP/1.1\r\n\r\n' \
     'GET /ready HTTP/1.1\r\nConnection: close\r\n\r\n')"
 check "an offer of HTTP/2 is ignored" test "$(status /health --http2)" == 200
+last='GET /health HTTP/1.0\r\n\r\n'
+check "a request may follow an offer to upgrade" test '200 ok 200 ok' == "$(exchange \
+    'GET /health HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n' "$last")"
+check "headers may end without a CR, and a body keeps its length" test '405 200 ok' == "$(exchange \
+    'PUT / HTTP/1.1\nHost: x\r' '\nContent-Length: 4\n\na\n\nb' "$last")"
+check "a later version and a folded header are accepted" test '200 ok 200 ok' == "$(exchange \
+    'GET /health HTTP/1.2\r\nA: b\r\n c\r\n\r\n' "$last")"
+check "the status line has the usual phrase" grep -q '^HTTP/1.1 404 Not Found' <(curl -sSI -m 20 "http://127.0.0.1:$http/x")
+headers() { printf 'GET /health HTTP/1.1\r\nA: %0*d' $(($1 - 25)) 0; } # BYTES: the last line has no end
+check "each request may have 80 KiB of headers" test '200 ok 200 ok 200 ok' == "$(exchange \
+    "$(headers 81916)\r\n\r\n" "$(headers 81916)\r\n\r\n" "$last")"
+check "a body may be longer" test '405 200 ok' == "$(exchange \
+    'PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n20000\r\n' "$(printf %0131072d 0)" '\r\n0\r\n\r\n' "$last")"
 
 echo "# what is refused"
 check "a malformed request gets 400" test "$(exchange 'GET / HTTP/x')" == 400
+check "headers that do not end within 80 KiB get 400" test "$(exchange "$(headers 81920)")" == 400
+check "an unknown method gets 405" test "$(status / -X FETCH)" == 405
 check "an unknown path gets 404" test "$(status /etc/passwd)" == 404
 check "a POST gets 405" test "$(status / -d x)" == 405
 check "the port survives a request that is not HTTP" eval '
