@@ -84,8 +84,8 @@ pass "beyond the limit: who follows $(wc -l <"$WORK/events") events knows all na
 # The mount sleeps while there are more changes than the replica keeps for it (65,536): it gets a snapshot.
 watch_three
 freeze "$(worker_of "$(mount_pid "$B")")"
-head -c 1000000 /dev/zero >"$WORK/much"
-for ((i = 0; i < 4; i++)); do cp "$WORK/much" "$A/2/much"; done # as much as is on the way already
+# While the session lasts, the replica sends changes into the sleeping mount's socket, and the mount does not miss those.
+check "the sleeping mount's session expires" eventually grep -q 'session [0-9]*: expired' "$WORK/pactd.log"
 change mix 100 "$A/2"
 echo changed >"$A/0/f5"
 rmdir "$A"/0/n2-*
