@@ -179,7 +179,7 @@ static void choose_default_name(char name[LIMIT_HOST_BYTES + 1])
         snprintf(name, LIMIT_HOST_BYTES + 1, "host");
 }
 
-/* A pending key that the cluster does not know is used again, because its request may still be under way. */
+/* Keeps the secret of key->content, or makes a secret if the content is empty. */
 static int prepare_key(struct host_key *key, const uint8_t replicas_key[LINK_KEY_BYTES],
                        uint8_t public_key[LINK_KEY_BYTES])
 {
@@ -224,6 +224,9 @@ int host_key_register(struct host_key *key, const struct link_keys *sponsor, con
     char default_name[LIMIT_HOST_BYTES + 1];
     uint8_t public_key[LINK_KEY_BYTES];
     choose_default_name(default_name);
+    const bool was_known = key->state >= HOST_KEY_PENDING;
+    if (!was_known)
+        *key->content = '\0'; /* A refused joining.key may have been revoked, and must stay so. */
     const int code = prepare_key(key, replicas_key, public_key);
     if (code != EXIT_DONE)
         return code;
@@ -236,7 +239,6 @@ int host_key_register(struct host_key *key, const struct link_keys *sponsor, con
                                .has_only_own_key = key->dir->files[FILE_MOUNT_KEY].old == NULL ||
                                                    key->known.is.origin.has_only_own_key};
     describe_machine(&op);
-    const bool was_known = key->state >= HOST_KEY_PENDING;
     const int submitted = submit_with(key->servers, sponsor, &op);
     /* The answer can be lost with a one-time token's link, so only the new key itself tells whether it is stored. */
     const int asked = host_key_ask(key->servers, &key->keys, &key->known);

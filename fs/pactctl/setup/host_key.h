@@ -2,7 +2,8 @@
  *
  * The host makes the key, and the cluster learns only its public half. The key is saved as joining.key before the
  * cluster is asked, and that file stays until the key is installed as mount.key. A command that was interrupted
- * therefore finds its key again, even if a one-time invitation is used up by then.
+ * therefore finds its key again, even if a one-time invitation is used up by then. A joining.key that the cluster
+ * refuses is replaced.
  *
  * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
 #ifndef PACT_HOST_KEY_H
