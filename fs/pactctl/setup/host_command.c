@@ -114,6 +114,36 @@ static int find_sharing_session(struct tool *tool, uint64_t principal, struct se
     return code;
 }
 
+/* Sets how long the session may take to go. A host with its own key can still have a session from before its reboot,
+ * which nothing but its timeout ends. A new leader begins that timeout again. */
+static int choose_patience(struct tool *tool, const struct session_info *session, uint64_t *patience_ms)
+{
+    struct reply reply = {0};
+    const uint64_t host_name = host_key_hash_name(session->host);
+    const int code = credentials_ask(tool, QUERY_CREDENTIALS, "host retire-shared-key", &reply);
+    bool has_own_key = false;
+    for (struct query_item item; !has_own_key && reply_next(&reply, &item);)
+        has_own_key = item.kind == ITEM_CREDENTIAL && item.credential.is.origin.host_name == host_name;
+    reply_free(&reply);
+    *patience_ms = SWITCH_MS + (has_own_key ? 2 * (uint64_t)session->timeout_ms : 0);
+    return code;
+}
+
+/* Works like find_sharing_session, but waits for the sessions that are about to go. */
+static int find_lasting_session(struct tool *tool, uint64_t principal, struct session_info *found)
+{
+    const uint64_t began_ms = clock_boot_ms();
+    for (uint64_t awaited = 0, patience_ms = 0;; awaited = found->id) {
+        const uint64_t waited_ms = clock_boot_ms() - began_ms;
+        int code = find_sharing_session(tool, principal, found);
+        if (code == EXIT_DONE && found->id != 0 && found->id != awaited)
+            code = choose_patience(tool, found, &patience_ms);
+        if (code != EXIT_DONE || found->id == 0 || waited_ms >= patience_ms || is_interrupted())
+            return code;
+        pause_ms(SWITCH_LOOK_MS);
+    }
+}
+
 static int check_nobody_shares(struct tool *tool, const char *name)
 {
     static const char advice[] = "run pactctl host rekey there first, or use --force";
@@ -128,10 +158,8 @@ static int check_nobody_shares(struct tool *tool, const char *name)
         return fail("the shared key of %s is still in use on this host; %s", name, advice);
     if (code == EXIT_DONE)
         code = find_principal_id(tool, name, &principal);
-    const uint64_t until_ms = clock_boot_ms() + SWITCH_MS;
-    while (code == EXIT_DONE && (code = find_sharing_session(tool, principal, &session)) == EXIT_DONE &&
-           session.id != 0 && clock_boot_ms() < until_ms)
-        pause_ms(SWITCH_LOOK_MS);
+    if (code == EXIT_DONE)
+        code = find_lasting_session(tool, principal, &session);
     if (code != EXIT_DONE || session.id == 0)
         return code;
     escape_word(session.host, host, sizeof host);

@@ -136,12 +136,17 @@ static void read_host_name(char name[LIMIT_HOST_BYTES + 1])
     gethostname(name, LIMIT_HOST_BYTES);
 }
 
+uint64_t host_key_hash_name(const char *host_name)
+{
+    return hash_bytes(host_name, strlen(host_name), 0);
+}
+
 static void describe_machine(struct op_credential *op)
 {
     char name[LIMIT_HOST_BYTES + 1], text[PATH_MAX];
     read_host_name(name);
     char *id = read_config_file("/etc/machine-id", text, sizeof text);
-    op->host_name = hash_bytes(name, strlen(name), 0);
+    op->host_name = host_key_hash_name(name);
     op->machine = id != NULL && *id != '\0' ? hash_bytes(id, strlen(id), 0) : 0;
     free(id);
 }

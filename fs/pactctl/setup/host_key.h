@@ -64,6 +64,8 @@ int host_key_revoke(const struct host_key *key);
 /* Revokes a key that was never installed, and deletes joining.key. The file stays if the cluster does not answer. */
 void host_key_abandon(const struct host_key *key);
 
+/* Returns the hash of a host name, as a credential_origin has it. */
+uint64_t host_key_hash_name(const char *host_name);
 /* Returns EXIT_USAGE, after a message, unless a host can have this name. */
 int host_key_check_name(const char *name);
 

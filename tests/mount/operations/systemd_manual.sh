@@ -51,6 +51,9 @@ follow 2 systemd.md PACTFS_OPTIONS
 check "the second mount shows its directory" on 2 test -d /srv/web/before
 { example systemd.md Requires= && printf '[Service]\nType=oneshot\nExecStart=ls /mnt/pact/web\n'; } | put 3 /etc/systemd/system/app.service
 check "a service starts the mount that it needs" on 3 sh -ec 'systemctl stop pactfs@mnt-pact; systemctl start app'
+# The last host of a shutdown cannot close its session. A power failure leaves such a session in every run.
+cut_power 3 && boot 3
+check "host 3 mounts after a power failure" eventually unit_is 3 pactfs@mnt-pact active
 rekey=$(example keys.md 'host rekey')
 for h in 1 2 3; do check "host $h gets its own key" on $h sh -c "$(grep 'each host' <<<"$rekey")"; done
 check "the shared key is retired" on 1 sh -c "$(grep once <<<"$rekey")"

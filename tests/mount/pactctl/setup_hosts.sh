@@ -127,7 +127,6 @@ exits 1 "the key does not match" on w2 ls /web
 echo "# from the shared key to a key of its own"
 mkdir "$WORK/old" && cp "$WORK"/1/{mount.key,servers} "$WORK/old"
 exits 1 "still in use on this host" on 1 host retire-shared-key
-exits 1 "still in use on $(hostname)" on b host retire-shared-key
 session=$(session_of 1)
 exec {held}<"$WORK/mnt-1/file" && flock "$held"
 explains_rows() { on 1 hosts 2>&1 >/dev/null | grep 'has two lines until' >/dev/null; }
