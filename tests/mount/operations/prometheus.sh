@@ -101,10 +101,14 @@ raises "a tree that is nearly full is noticed" PactfsTreeNearlyFull
 check "a write beyond the limit is refused" not ctl create /larger - < <(head -c 900000 /dev/zero)
 raises "the refused write is noticed" PactfsTreeNearlyFull PactfsTreeFull
 
+check "a mount loses a write beyond the limit" not dd if=/dev/zero of="$mnt/file" bs=900000 count=1
+copy_metrics
+raises "the lost write is noticed" PactfsTreeNearlyFull PactfsTreeFull "PactfsWritesLost $(at 4)"
+
 for id in 1 2 3; do kill_replica $id; done
 is_disconnected() { copy_metrics && grep -qx 'pactfs_mount_connected 0' "$WORK/textfiles/pactfs.prom"; }
 eventually is_disconnected
-raises "the loss of all replicas is noticed" PactfsUnavailable "PactfsMountDisconnected $(at 4)" \
+raises "the loss of all replicas is noticed" PactfsUnavailable "PactfsMountDisconnected $(at 4)" "PactfsWritesLost $(at 4)" \
     "PactfsReplicaDown $(at 1)" "PactfsReplicaDown $(at 2)" "PactfsReplicaDown $(at 3)"
 check "the dashboard shows the outage" test "$(panel State)" == ': 0'
 finish
