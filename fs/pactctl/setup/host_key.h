@@ -2,7 +2,8 @@
  *
  * The host makes the key, and the cluster learns only its public half. The key is saved as joining.key before the
  * cluster is asked, and that file stays until the key is installed as mount.key. A command that was interrupted
- * therefore finds its key again, even if a one-time invitation is used up by then.
+ * therefore finds its key again, even if a one-time invitation is used up by then. A joining.key that the cluster
+ * refuses is replaced.
  *
  * The functions that return an exit code print a message first, unless the code is EXIT_DONE. */
 #ifndef PACT_HOST_KEY_H
@@ -63,6 +64,8 @@ int host_key_revoke(const struct host_key *key);
 /* Revokes a key that was never installed, and deletes joining.key. The file stays if the cluster does not answer. */
 void host_key_abandon(const struct host_key *key);
 
+/* Returns the hash of a host name, as a credential_origin has it. */
+uint64_t host_key_hash_name(const char *host_name);
 /* Returns EXIT_USAGE, after a message, unless a host can have this name. */
 int host_key_check_name(const char *name);
 
