@@ -118,7 +118,7 @@ void broadcast_barrier(struct zab *zab, uint64_t token)
 {
     const uint64_t zxid = ZAB_BUG(BARRIER_AT_COMMIT) ? zab->commit : zab_shown(zab);
     bool first = zab->barrier_count == 0;
-    if (zab->phase != ZAB_BROADCAST)
+    if (zab->role != ZAB_LEADING || zab->phase != ZAB_BROADCAST)
         return; /* it does not lead: the caller asks again when it knows who does */
     assert(zab->barrier_count < ZAB_BARRIERS);
     zab->barriers = mem_reserve(zab->barriers, &zab->barrier_capacity, zab->barrier_count + 1, sizeof *zab->barriers);

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "replica/zab/internal.h"
 
 #define EPOCH_LIMIT (UINT32_MAX - 1024) /* no honest replica gets there */
@@ -219,7 +220,7 @@ static void receive_ack_new_leader(struct zab *zab, struct peer *peer, const str
     if (peer->stage != SYNCING || !peer->told || message->zxid < peer->target)
         return;
     peer->stage = SYNCED;
-    peer->durable = message->zxid;
+    peer->durable = number_min(message->zxid, history_last(&zab->history));
     progress(zab);
     if (zab->phase == ZAB_BROADCAST)
         broadcast_welcome(zab, peer);

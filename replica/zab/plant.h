@@ -40,10 +40,12 @@ enum zab_bug {
 };
 extern enum zab_bug zab_planted;
 #define ZAB_BUG(name) (zab_planted == BUG_##name)
+#define ZAB_HAS_BUG   (zab_planted != BUG_NONE)
 
 #else
 
 #define ZAB_BUG(name) 0
+#define ZAB_HAS_BUG   0
 
 #endif
 #endif

@@ -1,7 +1,7 @@
 /* zab.c - the core's steps: what an event means in each state. The protocol itself is in election.c, leader.c,
  * broadcast.c, early.c and follower.c; what a history is in history.c, what a quorum is in quorum.c.
  *
- * Invariants
+ * Invariants (invariants.c asserts them after each step)
  *   1. committed ≤ last and durable ≤ last, each a zxid of this replica's history. Only stall.c lets `committed` pass
  *      `durable`.
  *   2. Nothing at or below `committed` is ever cut or replaced but by a snapshot that contains it. A full disk may
@@ -50,6 +50,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/zab/internal.h"
+#include "replica/zab/invariants.h"
 
 enum { LATE_MS = 5 }; /* of a step that comes later than asked for, at most this much counts as running time */
 
@@ -507,12 +508,15 @@ void zab_step(struct zab *zab, const struct zab_event *event, struct zab_update 
 {
     if (zab->fatal)
         return;
+    const struct zab_before before = zab_before_step(zab);
     run(zab, event->now_ms);
     zab->out = update;
     take_event(zab, event);
     settle_list(zab);
     forget_strangers(zab);
     zab->out = NULL;
+    if (!zab->fatal && !ZAB_HAS_BUG) /* The simulator must find a planted bug by its own checks. */
+        zab_check_step(zab, &before, event->kind);
 }
 
 void zab_stamped(struct zab *zab, int64_t stamp_ns, uint64_t running_ns)
