@@ -10,11 +10,11 @@
 #include <string.h>
 
 #include "replica/state/apply/apply.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/base/hash.h"
 #include "replica/state/base/wire.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/snapshot_mend.h"
-#include "tests/support/state_check.h"
 
 /* These sizes follow the layout in backup.h. */
 enum { FILE_HEAD_BYTES = 12, BLOCK_HEAD_BYTES = 12, INFO_BYTES = 24 + CLUSTER_ID_BYTES };

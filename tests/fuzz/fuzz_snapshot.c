@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "replica/state/apply/apply.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/internal.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/snapshot_mend.h"
-#include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
 static struct state *load(const uint8_t *bytes, size_t len, size_t step)

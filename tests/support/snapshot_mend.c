@@ -1,9 +1,9 @@
 #include "tests/support/snapshot_mend.h"
 
+#include "replica/state/apply/state_check.h"
 #include "replica/state/base/wire.h"
 #include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
-#include "tests/support/state_check.h"
 
 enum { GLOBALS_AT = SNAPSHOT_MAGIC_BYTES + 4 };
 

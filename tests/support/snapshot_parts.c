@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/state_check.h"
 #include "replica/state/load/loader.h"
 #include "replica/state/snapshot.h"
-#include "tests/support/state_check.h"
 
 struct story *sample_first_version(void)
 {

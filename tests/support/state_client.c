@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
+#include "replica/state/apply/state_check.h"
 #include "replica/state/load/loader.h"
-#include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
 static struct bytes text_bytes(const char *text)

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/support/state_check.h"
+#include "tests/support/state_members.h"
 #include "tests/support/state_workload.h"
 
 struct text {

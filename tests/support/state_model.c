@@ -5,7 +5,7 @@
 
 #include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
-#include "tests/support/state_check.h"
+#include "tests/support/state_members.h"
 #include "tests/support/state_model_internal.h"
 
 static int create_session(struct model *model, const struct op_create_session *op, struct result *result)

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "replica/state/apply/apply.h"
-#include "tests/support/state_check.h"
+#include "replica/state/apply/state_check.h"
 
 struct story *story_new(void)
 {

@@ -5,7 +5,7 @@
 
 #include "fs/pactctl/tar/tar.h"
 #include "replica/state/apply/apply.h"
-#include "tests/support/state_check.h"
+#include "replica/state/apply/state_check.h"
 
 static const struct where top = {ROOT_ID, {"top", 3}};
 

@@ -1,13 +1,8 @@
 /* Each check of the lock order, the lock table, the fence and the session can fail. A child process plants one bug in a
  * sound state, and must die of the assertion that is meant for that bug. */
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdint.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -15,6 +10,7 @@
 #include "fs/client/session/learner_internal.h"
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/processes/fence_table.h"
+#include "tests/support/death.h"
 
 static struct held_lock held = {.waits = 1};
 static struct wait waiting = {
@@ -49,26 +45,6 @@ static int make_sound_state(void **unused)
     requests_send_next(&learner.requests, 1);
     check_all();
     return 0;
-}
-
-/* Returns true in a new child. The parent waits for the child to abort with this text. */
-static bool is_child_to_die_of(const char *text)
-{
-    char printed[1024] = "";
-    int status;
-    const int fd = memfd_create("stderr", 0);
-    const pid_t child = fork();
-    if (child == 0) {
-        prctl(PR_SET_DUMPABLE, 0);
-        dup2(fd, STDERR_FILENO);
-        return true;
-    }
-    assert_int_equal(waitpid(child, &status, 0), child);
-    assert_true(pread(fd, printed, sizeof printed - 1, 0) >= 0);
-    close(fd);
-    if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGABRT || strstr(printed, text) == NULL)
-        fail_msg("expected an abort with \"%s\", but got status %d and \"%s\"", text, status, printed);
-    return false;
 }
 
 #define PLANT(text, ...) (is_child_to_die_of(text) ? ((void)(__VA_ARGS__), check_all(), _exit(0)) : (void)0)

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "replica/state/apply/state_check.h"
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 #include "tests/support/sample.h"
-#include "tests/support/state_check.h"
 
 static const struct lifetime plain;
 

@@ -8,9 +8,10 @@
 #include <cmocka.h>
 
 #include "replica/state/apply/apply.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/seed.h"
-#include "tests/support/state_check.h"
+#include "tests/support/state_members.h"
 #include "tests/support/state_story.h"
 #include "tests/support/state_workload.h"
 

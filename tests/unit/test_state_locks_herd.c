@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "replica/state/apply/apply.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/state.h"
-#include "tests/support/state_check.h"
 #include "tests/support/timed.h"
 
 enum { SESSIONS = 4, READERS = 400 /* This many readers come before the writer, and as many after it. */, TIMES = 20 };

@@ -10,11 +10,11 @@
 #include <cmocka.h>
 
 #include "replica/state/apply/apply.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/effort.h"
 #include "tests/support/error_name.h"
 #include "tests/support/seed.h"
-#include "tests/support/state_check.h"
 #include "tests/support/state_model.h"
 #include "tests/support/state_workload.h"
 

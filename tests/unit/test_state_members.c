@@ -10,7 +10,8 @@
 #include <cmocka.h>
 
 #include "replica/state/apply/apply.h"
-#include "tests/support/state_check.h"
+#include "replica/state/apply/state_check.h"
+#include "tests/support/state_members.h"
 #include "tests/support/state_story.h"
 
 static int begin(void **story)

@@ -9,11 +9,11 @@
 #include <cmocka.h>
 
 #include "replica/state/apply/apply.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/internal.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
-#include "tests/support/state_check.h"
 #include "tests/support/state_workload.h"
 
 enum { SEEDS = TIMES(6), ENTRIES = 3000 };

@@ -3,6 +3,8 @@
 
 #include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply_internal.h"
+#include "replica/state/apply/state_check.h"
+#include "replica/state/base/plant.h"
 #include "replica/state/internal.h"
 
 /* --- the request --- */
@@ -59,7 +61,7 @@ static void act_for(struct apply *apply, const struct session *session)
     apply->reshapes = apply->client != NULL;
 }
 
-void state_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
+static void apply_entry(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
 {
     const int64_t before_ns = state->stamp_ns;
     begin(state, entry, result, changes);
@@ -88,6 +90,13 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
     session = session_find(state, entry->session); /* it may have closed itself */
     if (session != NULL)
         session_record(state, session, entry, result);
+}
+
+void state_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
+{
+    apply_entry(state, entry, result, changes);
+    if (!STATE_HAS_BUG) /* The simulator must find a planted bug by its own checks. */
+        state_assert_invariants(state);
 }
 
 /* --- predictions --- */

@@ -20,6 +20,7 @@ enum state_bug {
 };
 extern enum state_bug state_planted;
 #define STATE_BUG(name) (state_planted == STATE_BUG_##name)
+#define STATE_HAS_BUG   (state_planted != STATE_BUG_NONE)
 
 struct lock;
 struct node;
@@ -30,6 +31,7 @@ void plant_wait_again(struct state *state, struct lock *lock);
 #else
 
 #define STATE_BUG(name)               0
+#define STATE_HAS_BUG                 0
 #define plant_keep(state, node)       ((void)(node))
 #define plant_wait_again(state, lock) ((void)(lock))
 

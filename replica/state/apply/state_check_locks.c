@@ -1,7 +1,7 @@
 /* The part of state_check that looks at locks and their owners. */
 #include "proto/base/memory.h"
+#include "replica/state/apply/state_check.h"
 #include "replica/state/lock.h"
-#include "tests/support/state_check.h"
 
 static uint64_t list_sum(const struct hook *list)
 {

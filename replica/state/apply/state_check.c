@@ -1,7 +1,10 @@
-#include "tests/support/state_check.h"
+#include "replica/state/apply/state_check.h"
+
+#include <assert.h>
 
 #include "proto/base/memory.h"
 #include "replica/state/access/credentials.h"
+#include "replica/state/base/hash.h"
 #include "replica/state/credential/record.h"
 #include "replica/state/lock.h"
 
@@ -192,14 +195,31 @@ const char *state_check(const struct state *state)
     return wrong == NULL ? lock_check_all(state) : wrong;
 }
 
-bool state_next_member(const struct state *state, uint32_t *id, struct member_info *member)
+/* --- after an entry --- */
+
+/* The larger the state is, the fewer entries are followed by state_check. So the average cost of an entry is bounded.
+ * A large state is never checked whole, because the pause would look like a failure of the replica. */
+static bool is_due_for_check(const struct state *state)
 {
-    for (size_t i = 0; i < state->member_count; i++) {
-        if (state->members[i].id > *id) {
-            *member = state->members[i];
-            *id = member->id;
-            return true;
-        }
-    }
-    return false;
+    enum { ITEMS_PER_ENTRY = 4, MOST_ITEMS = 2048, ITEMS_PER_SESSION = 4 };
+    const size_t items = state->by_id.count + state->locks.count + state->principal_count +
+                         ITEMS_PER_SESSION * state->sessions_by_id.count;
+    return items <= MOST_ITEMS && hash_mix(state->zxid) % (1 + items / ITEMS_PER_ENTRY) == 0;
+}
+
+void state_assert_invariants(const struct state *state)
+{
+    assert(state->journal.step_count == 0 && state->journal.image_count == 0 && state->ancestry.pivot == NULL);
+    assert(state->root->parent == NULL && state->root->attr.touch == 0);
+    assert(state->sessions_by_id.count == state->sessions_by_nonce.count);
+    if (state->view || state->page_in != NULL) /* Such a state has only a part of the tree in memory. */
+        return;
+    assert(state->by_id.count == state->by_name.count + 1);
+    assert(state->by_id.count == state_nodes(state));
+    assert(state->locks.owner_count == state->locks.by_owner.count && state->locks.owner_count <= state->locks.count);
+    assert(state->sessions_by_id.count > 0 ||
+           (state->locks.count == 0 && state->unborn == 0 && state->draft_bytes == 0));
+    const char *wrong = PACT_CHECKS && is_due_for_check(state) ? state_check(state) : NULL;
+    if (wrong != NULL)
+        __assert_fail(wrong, __FILE__, __LINE__, __func__); /* Unlike assert, this prints what is wrong. */
 }
