@@ -28,8 +28,8 @@ add_executable(judge judge.c)
 target_link_libraries(judge PRIVATE pact_sim)
 
 # The checker of histories judges right, a seed says all of a run, replicas find their ensemble, and a token
-# admits one host.
-foreach(name test_history test_sim test_members test_tokens)
+# admits one host. test_cases scripts the faults that seeds once found.
+foreach(name test_history test_sim test_members test_tokens test_cases)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})
@@ -43,28 +43,6 @@ endfunction()
 sim_test(seeds --seeds 1:40)
 # A leader and one follower of five are cut off, and must confirm no fresh read.
 sim_test(desertion --replicas 5 --faults 1048576 --no-files --seeds 1:24)
-# With this seed, a restarted follower reports its digest before its last entry is committed.
-sim_test(uncommitted_digest --seed 1798618860752)
-# With this seed, a new worker fetches an open file of a large directory.
-sim_test(open_file_cost --seed 1798619823356)
-# With this seed, a host behind a thin link tries several servers, and must renew its session between the trials.
-sim_test(thin_trials --scene 4 --seed 1012)
-# With these seeds, a mount reads from a slow replica without a leader, while the other replicas have elected one.
-sim_test(reads_behind_thin_input --scene 1 --seed 1798631601211)
-sim_test(reads_behind_thin_output --scene 1 --seed 1798631601363)
-# With these seeds, a mount falls behind at a replica with thin links: by large changes, and by many small ones.
-sim_test(large_changes_late --scene 1 --seed 1798632118309)
-sim_test(small_changes_late --scene 1 --seed 1798632119719)
-# With these seeds, a better candidate appears just after some replicas have decided the election.
-sim_test(follower_decides_early --scene 6 --seed 1798679670817)
-sim_test(leader_decides_early --scene 6 --seed 1798680404836)
-# With these seeds, the best candidate hears almost nothing. In the first, a slow leader has resigned with the longest log.
-sim_test(resigned_is_ahead --scene 1 --seed 1798679671620)
-sim_test(deaf_candidate --scene 1 --seed 1798679671446)
-sim_test(deaf_candidate_of_seven --scene 1 --seed 475)
-# With these seeds, all disks are slow: in an election, and while the leader alone waits for its disk.
-sim_test(slow_candidates --scene 2 --seed 1798679670242)
-sim_test(idle_followers --scene 2 --seed 182)
 sim_test(stalls --scene 7 --seeds 1:6)
 # A disk stalls and then is full, so a replica loses entries that it has applied.
 sim_test(stalled_and_full --faults 10240 --no-files --seeds 1:12)

@@ -19,7 +19,7 @@
 WRAP(members_rule);
 WRAP(nanosleep);
 
-enum { LOOK_MS = 50, STEADY_MS = 3000, CHANGE_MS = 4000 };
+enum { LOOK_MS = 50, STEADY_MS = 3000, CHANGE_MS = 4000, COMMIT_MS = 4 * TICK_MS };
 #define YEARS_LATER_NS INT64_C(100000000000000000) /* The epochs of a restore are read from a clock after 2025. */
 
 /* --- words --- */
@@ -154,23 +154,28 @@ static struct server *await_leader(struct cluster *cluster)
     return NULL;
 }
 
-static uint64_t propose(struct server *leader, const struct request *request)
+static uint64_t propose(struct server *leader, const struct request *request, uint64_t pause_ms)
 {
     struct process *before = process_enter(&leader->process);
     expect_that(leader->cluster, pipeline_propose_own(leader->replica, request) == ERR_OK,
                 "the leader takes a request");
     const uint64_t zxid = zab_last(leader->replica->ensemble.zab);
     process_leave(before);
-    cluster_pass(leader->cluster, 4 * TICK_MS);
+    cluster_pass(leader->cluster, pause_ms);
     return zxid;
+}
+
+uint64_t operator_propose(struct cluster *cluster, const struct request *request, uint64_t pause_ms)
+{
+    struct server *leader = await_leader(cluster);
+    return leader ? propose(leader, request, pause_ms) : 0;
 }
 
 uint64_t operator_write(struct cluster *cluster, const char *name)
 {
-    struct server *leader = await_leader(cluster);
     const struct request request = {.kind = OP_CREATE,
                                     .create = {.at = {.id = ROOT_ID, .path = bytes_of_text(name)}, .kind = KIND_FILE}};
-    return leader ? propose(leader, &request) : 0;
+    return operator_propose(cluster, &request, COMMIT_MS);
 }
 
 /* Opens a session that may do everything, and returns the leader's answer to its change. */
@@ -179,7 +184,7 @@ static int ask_change(struct server *leader, const struct request *asked, const 
     struct request request = {.kind = OP_CREATE_SESSION, .create_session = {.timeout_ms = 1000}};
     struct session_info session;
     memcpy(request.create_session.nonce, &leader->cluster->now_us, sizeof leader->cluster->now_us);
-    propose(leader, &request);
+    propose(leader, &request, COMMIT_MS);
     if (leader->life == 0 || !state_session_by_nonce(leader->replica->state, request.create_session.nonce, &session))
         return ERR_NO_SESSION;
     if (cut)

@@ -28,6 +28,8 @@ void operator_change(struct cluster *cluster, enum member_change change, const c
 void operator_add_observer(struct cluster *cluster, const char *list);
 /* Cuts the member off at the moment at which the leader gets the request to add it. */
 void operator_add_as_it_is_cut(struct cluster *cluster, const char *list);
+/* Has the leader propose the request, and then lets so much time pass. Returns the zxid. */
+uint64_t operator_propose(struct cluster *cluster, const struct request *request, uint64_t pause_ms);
 /* Has the leader create the znode. Returns its zxid. */
 uint64_t operator_write(struct cluster *cluster, const char *name);
 /* Writes the leader's state to the file that RESTORE names. operator_remove_backup deletes that file. */

@@ -175,12 +175,67 @@ static void a_full_disk(void **unused)
     rig_free(&rig);
 }
 
+/* Attaches to a replica that has no leader. Returns for how many milliseconds the learner stays there. */
+static uint64_t stay_without_leader_ms(struct rig *rig)
+{
+    struct message answer = rig_good_answer(rig);
+    const uint64_t from_ms = rig->now_ms;
+    answer.attached.reads = true;
+    rig_up(rig);
+    rig_hear(rig, answer);
+    for (bool stays = true; stays && rig->now_ms - from_ms < TIMEOUT_MS;) {
+        rig_pass(rig, LEARNER_WATCH_MS);
+        for (const struct learner_action *action; (action = rig_next(rig)) != NULL;)
+            stays &= action->kind != LEARNER_DROP_LINK;
+    }
+    return rig->now_ms - from_ms;
+}
+
+/* Two slow replicas of five have missed the election. The session must last until the learner has asked a third. */
+static void a_session_outlasts_two_replicas_without_a_leader(void **unused)
+{
+    (void)unused;
+    struct rig rig = rig_attached();
+    rig_down(&rig);
+    expect_state(&rig, CLIENT_SUSPENDED, SESSION);
+    stay_without_leader_ms(&rig);
+    stay_without_leader_ms(&rig);
+    assert_int_equal(rig_state_of(&rig), CLIENT_SUSPENDED);
+    rig_attach_again(&rig);
+    rig_free(&rig);
+
+    rig = rig_new(false); /* Without a session, there is no hurry. */
+    assert_int_equal(stay_without_leader_ms(&rig), LEARNER_READING_MS);
+    rig_free(&rig);
+}
+
+/* On a thin link, the answer to a later heartbeat would wait behind the tree. */
+static void a_session_at_risk_is_renewed_before_the_tree_comes(void **unused)
+{
+    (void)unused;
+    struct rig rig = rig_attached();
+    struct client_info info;
+    rig_down(&rig);
+    expect_state(&rig, CLIENT_SUSPENDED, SESSION);
+    rig_stall(&rig, TIMEOUT_MS / 2);
+    rig_up(&rig);
+    rig_acknowledge(&rig, expect_send(&rig, MESSAGE_HEARTBEAT)->heartbeat.sent_ms);
+    learner_info(rig.learner, rig.now_ms, &info);
+    assert_int_equal(info.remaining_ms, TIMEOUT_MS / 8 * 7);
+    rig_free(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(expiry_counts_from_the_sending), cmocka_unit_test(a_stall_with_the_answer_waiting),
-        cmocka_unit_test(other_ends_of_a_session),        cmocka_unit_test(heartbeats),
-        cmocka_unit_test(no_leader_for_two_seconds),      cmocka_unit_test(a_full_disk),
+        cmocka_unit_test(expiry_counts_from_the_sending),
+        cmocka_unit_test(a_stall_with_the_answer_waiting),
+        cmocka_unit_test(other_ends_of_a_session),
+        cmocka_unit_test(heartbeats),
+        cmocka_unit_test(no_leader_for_two_seconds),
+        cmocka_unit_test(a_full_disk),
+        cmocka_unit_test(a_session_outlasts_two_replicas_without_a_leader),
+        cmocka_unit_test(a_session_at_risk_is_renewed_before_the_tree_comes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
