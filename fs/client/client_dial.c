@@ -139,9 +139,6 @@ static bool begins_trial(struct client *client, const struct link_load *load, bo
         client->move_bytes = LIMIT_FRAME_BYTES + count_reload_bytes(client->tree.state);
     if (late_bytes <= client->move_bytes)
         return false;
-    /* The renewal of the session may be just behind the data that arrives. After a move it would be behind it again. */
-    if (client->trials > 0 && load->received_bytes >= CLIENT_BULK_BYTES && learner_is_at_risk(client->learner))
-        return false;
     client->trials++;
     client->trial_ms = now_ms;
     return true;

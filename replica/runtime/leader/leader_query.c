@@ -60,7 +60,6 @@ void leader_query_heartbeat(struct replica *replica, struct attachment *attachme
     attachment->heartbeat->heartbeat = *heartbeat;
     attachment->heartbeat->heartbeat.commit = zab_shown(replica->ensemble.zab);
     queries->gathers = true;
-    queries->fresh |= attachment->state == ASKING; /* The answer should leave before the tree does. */
 }
 
 void leader_query_level(struct replica *replica, struct attachment *attachment, uint64_t id,
