@@ -166,9 +166,10 @@ int __wrap_gethostname(char *to, size_t len)
     return 0;
 }
 
+/* The compiler's runtime for coverage calls this outside any simulated process. */
 pid_t __wrap_getpid(void)
 {
-    return (pid_t)running->end + 1;
+    return running ? (pid_t)running->end + 1 : __real_getpid();
 }
 
 /* --- the log and the scheduler --- */
