@@ -1,6 +1,7 @@
 /* Who gets a link, and what forgery, replay and damage do: wrong keys, other versions, strangers, frames altered in any
  * bit. */
 #include "proto/net/link/frame.h"
+#include "proto/net/link/link_internal.h"
 #include "tests/support/link_pair.h"
 
 #include <setjmp.h>
@@ -296,6 +297,32 @@ static void a_beacon_is_counted_and_is_no_message(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, pair_setup, pair_teardown)
 
+/* Sends a frame with the right seal. The replica must reset the link, and deliver nothing. */
+static void expect_malformed(enum frame_type type, size_t len, uint32_t rest)
+{
+    const unsigned downs = pair.replica.downs;
+    link_transmit(pair.client.link, type, "x", len, rest);
+    pair_wait(5);
+    assert_int_equal(pair.replica.downs, downs + 1);
+    assert_int_equal(pair.replica.code, ERR_BAD_FORMAT);
+    assert_int_equal(pair.replica.messages, 0);
+    assert_true(relay_run(pair.relay, 5000, pair_up, NULL));
+}
+
+static void a_malformed_frame_of_a_genuine_peer_resets_the_link(void **state)
+{
+    (void)state;
+    pair_open();
+    expect_malformed(FRAME_DATA, 0, 1);
+    expect_malformed(FRAME_DATA, 1, LIMIT_MESSAGE_BYTES);
+    expect_malformed(FRAME_DATA, 1, UINT32_MAX);
+    expect_malformed(FRAME_CONFIRM, 0, 0);
+    link_transmit(pair.client.link, FRAME_DATA, "x", 1, 1);
+    expect_malformed(FRAME_DATA, 1, 1); /* The message is longer than its first piece has said. */
+    pair.client.link->received += 100;
+    expect_malformed(FRAME_PING, 0, 0); /* It acknowledges frames that were never sent. */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -312,6 +339,7 @@ int main(void)
         CASE(a_second_hello_does_not_end_the_link),
         CASE(a_recorded_conversation_cannot_be_played_back),
         CASE(a_beacon_is_counted_and_is_no_message),
+        CASE(a_malformed_frame_of_a_genuine_peer_resets_the_link),
     };
     return cmocka_run_group_tests(tests, pair_setup_keys, NULL);
 }

@@ -1,5 +1,5 @@
-/* Elections with a candidate that is late, slow or nearly deaf. Each test tells one core, message by message, what its
- * two peers say. So no change of the timing can lead a test past its case. */
+/* Cases that random runs rarely reach, such as a candidate that is late, slow or nearly deaf. Each test tells one core,
+ * message by message, what its two peers say. So no change of the timing can lead a test past its case. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -97,6 +97,15 @@ static void establish(uint64_t acknowledged)
         promise(peer, LAST);
         hear(peer, (struct zab_message){.kind = ZAB_ACK_NEW_LEADER, .epoch = TERM, .zxid = acknowledged});
     }
+    assert_int_equal(zab_phase(zab), ZAB_BROADCAST);
+}
+
+static void follow(void)
+{
+    static const enum zab_message_kind kinds[] = {ZAB_NEW_EPOCH, ZAB_SYNC, ZAB_NEW_LEADER, ZAB_UP_TO_DATE};
+    elect(BETTER, BETTER, LAST);
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        hear(BETTER, (struct zab_message){.kind = kinds[i], .epoch = TERM, .round = 1, .sync = ZAB_DIFF, .zxid = LAST});
     assert_int_equal(zab_phase(zab), ZAB_BROADCAST);
 }
 
@@ -209,7 +218,7 @@ static void a_slow_leader_resigns_only_for_followers_that_sync_faster(void **unu
     assert_int_equal(zab_role(zab), ZAB_LOOKING);
 }
 
-/* --- what must not break the invariants --- */
+/* --- rare messages and events --- */
 
 static void a_stalled_leader_commits_nothing_beyond_its_history(void **unused)
 {
@@ -223,14 +232,77 @@ static void a_stalled_leader_commits_nothing_beyond_its_history(void **unused)
 static void a_follower_forgets_a_barrier(void **unused)
 {
     (void)unused;
-    static const enum zab_message_kind kinds[] = {ZAB_NEW_EPOCH, ZAB_SYNC, ZAB_NEW_LEADER, ZAB_UP_TO_DATE};
-    elect(BETTER, BETTER, LAST);
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        hear(BETTER, (struct zab_message){.kind = kinds[i], .epoch = TERM, .round = 1, .sync = ZAB_DIFF, .zxid = LAST});
-    assert_int_equal(zab_phase(zab), ZAB_BROADCAST);
+    follow();
     update.count = 0;
     step((struct zab_event){.kind = ZAB_BARRIER, .token = 1});
     assert_int_equal(update.count, 0);
+}
+
+/* The follower has committed its history. It loses its leader, joins that leader again, and is offered this epoch. */
+static void rejoin(uint32_t epoch)
+{
+    follow();
+    step((struct zab_event){.kind = ZAB_LINK_UP, .peer = BETTER});
+    hear(BETTER, (struct zab_message){.kind = ZAB_VOTE, .role = ZAB_LEADING, .vote = {BETTER, epoch, 0}});
+    pass_time(ZAB_VOTE_MS + 1);
+    assert_int_equal(zab_role(zab), ZAB_FOLLOWING);
+    hear(BETTER, (struct zab_message){.kind = ZAB_NEW_EPOCH, .epoch = epoch, .round = 2});
+    update.count = 0;
+}
+
+static void an_epoch_below_the_promised_one_is_not_followed(void **unused)
+{
+    (void)unused;
+    rejoin(TERM - 1);
+    assert_int_equal(zab_role(zab), ZAB_LOOKING);
+}
+
+static void a_follower_ends_rather_than_cut_a_committed_entry(void **unused)
+{
+    (void)unused;
+    rejoin(TERM);
+    hear(BETTER,
+         (struct zab_message){.kind = ZAB_SYNC, .epoch = TERM, .round = 2, .sync = ZAB_TRUNC, .zxid = LAST - 1});
+    pass_time(SLOW_MS);
+    assert_true(update.count == 1 && update.list[0].kind == ZAB_FATAL && update.list[0].code == ERR_CORRUPT);
+    assert_int_equal(zab_last(zab), LAST);
+    assert_int_equal(zab_deadline(zab), UINT64_MAX);
+}
+
+static void a_sync_from_another_zxid_resets_the_link(void **unused)
+{
+    (void)unused;
+    rejoin(TERM);
+    hear(BETTER, (struct zab_message){.kind = ZAB_SYNC, .epoch = TERM, .round = 2, .sync = ZAB_DIFF, .zxid = LAST + 1});
+    assert_true(update.count > 0 && update.list[0].kind == ZAB_DROP);
+}
+
+static void a_snapshot_of_an_earlier_attempt_begins_an_election(void **unused)
+{
+    (void)unused;
+    rejoin(TERM);
+    for (uint64_t zxid = LAST + 1; zxid <= LAST + 2; zxid++) { /* The second snapshot ends during the election. */
+        step((struct zab_event){.kind = ZAB_SNAPSHOT_DONE, .zxid = zxid});
+        assert_int_equal(zab_role(zab), ZAB_LOOKING);
+        assert_int_equal(last_sent(ZAB_VOTE).vote.zxid, zxid);
+    }
+}
+
+/* Such a candidate sends no beacons while it saves its epoch. */
+static void a_candidate_of_an_older_release_may_be_silent(void **unused)
+{
+    (void)unused;
+    step((struct zab_event){.kind = ZAB_LINK_UP, .peer = BETTER, .is_older = true});
+    elect(BETTER, BETTER, LAST);
+    pass_time(SLOW_MS);
+    assert_int_equal(zab_role(zab), ZAB_FOLLOWING);
+}
+
+static void a_disk_that_hangs_gets_no_more_beacons(void **unused)
+{
+    (void)unused;
+    assert_true(zab_is_worth_waiting_for(zab, 0, LIMIT_DISK_WAIT_MS - 1));
+    assert_false(zab_is_worth_waiting_for(zab, 0, LIMIT_DISK_WAIT_MS));
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, start_core, free_core)
@@ -248,6 +320,12 @@ int main(void)
         CASE(a_slow_leader_resigns_only_for_followers_that_sync_faster),
         CASE(a_stalled_leader_commits_nothing_beyond_its_history),
         CASE(a_follower_forgets_a_barrier),
+        CASE(an_epoch_below_the_promised_one_is_not_followed),
+        CASE(a_follower_ends_rather_than_cut_a_committed_entry),
+        CASE(a_sync_from_another_zxid_resets_the_link),
+        CASE(a_snapshot_of_an_earlier_attempt_begins_an_election),
+        CASE(a_candidate_of_an_older_release_may_be_silent),
+        CASE(a_disk_that_hangs_gets_no_more_beacons),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
