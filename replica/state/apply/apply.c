@@ -61,7 +61,8 @@ static void act_for(struct apply *apply, const struct session *session)
     apply->reshapes = apply->client != NULL;
 }
 
-static void apply_entry(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
+static void apply_in_order(struct state *state, const struct entry *entry, struct result *result,
+                           struct changes *changes)
 {
     const int64_t before_ns = state->stamp_ns;
     begin(state, entry, result, changes);
@@ -94,7 +95,7 @@ static void apply_entry(struct state *state, const struct entry *entry, struct r
 
 void state_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
 {
-    apply_entry(state, entry, result, changes);
+    apply_in_order(state, entry, result, changes);
     if (!STATE_HAS_BUG) /* The simulator must find a planted bug by its own checks. */
         state_assert_invariants(state);
 }
