@@ -241,6 +241,45 @@ static void test_damaged_snapshot_is_not_counted(void **state)
     simdisk_free(sim);
 }
 
+/* The snapshot keeps its first and its last sector, where it has room for them. */
+static void test_snapshot_of_a_wrong_size(void **state)
+{
+    (void)state;
+    static const char name[] = "snapshot-0000000000000073";
+    static const size_t sizes[] = {1, SECTOR, 2 * SECTOR, 2 * SECTOR + 1, 8 * SECTOR};
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        uint8_t bytes[8 * SECTOR] = {0};
+        struct simdisk *sim = make_image();
+        simdisk_get(sim, name, 0, bytes, SECTOR);
+        if (sizes[i] >= 2 * SECTOR)
+            simdisk_get(sim, name, simdisk_size(sim, name) - SECTOR, bytes + sizes[i] - SECTOR, SECTOR);
+        simdisk_put(sim, name, bytes, sizes[i]);
+        struct store *store = store_rig_open_well(sim, &options);
+        assert_int_equal(read_snapshot(store, 107), ERR_OK);
+        assert_non_null(strstr(store_notice(store), ": the file is "));
+        assert_true(store_has_bad_snapshot(store, UINT64_MAX));
+        store_close(store);
+        simdisk_free(sim);
+    }
+}
+
+static void test_abandoned_snapshot_leaves_nothing(void **state)
+{
+    (void)state;
+    struct simdisk *sim = make_image();
+    struct store *store = store_rig_open_well(sim, &options);
+    struct snapshot_writer *writer, *second;
+    const uint64_t used = simdisk_used(sim);
+    assert_int_equal(snapshot_writer_begin(store, 118, &writer), ERR_OK);
+    assert_int_equal(snapshot_writer_begin(store, 118, &second), ERR_BUSY);
+    snapshot_writer_abort(writer);
+    assert_int_equal(simdisk_used(sim), used);
+    store_rig_snapshot(store, 118);
+    assert_int_equal(read_snapshot(store, 118), ERR_OK);
+    store_close(store);
+    simdisk_free(sim);
+}
+
 /* Files that are not there, too short, or in each other's place. */
 static void test_files_missing_and_exchanged(void **state)
 {
@@ -482,6 +521,8 @@ int main(void)
         cmocka_unit_test(test_bit_flipped_in_newest_snapshot),
         cmocka_unit_test(test_no_restore_point_left),
         cmocka_unit_test(test_damaged_snapshot_is_not_counted),
+        cmocka_unit_test(test_snapshot_of_a_wrong_size),
+        cmocka_unit_test(test_abandoned_snapshot_leaves_nothing),
         cmocka_unit_test(test_files_missing_and_exchanged),
         cmocka_unit_test(test_files_of_another_log),
         cmocka_unit_test(test_newer_format),
