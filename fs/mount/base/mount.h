@@ -25,9 +25,10 @@ struct mount {
     struct client *client;
     struct handover *handover; /* what the next worker will find: handover.h */
     struct resumed *resumed;   /* The calls of the previous worker, or NULL if there was none. */
-    struct fuse_session *session;
+    /* The client thread runs already when `session` and `root` are set. */
+    struct fuse_session *_Atomic session;
     const char *mountpoint;
-    uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
+    _Atomic uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
     _Atomic uint64_t own_session;
     _Atomic uint64_t ended_session; /* Its last session whose end the tree has shown, or 0. */
     struct inodes *inodes;          /* what the kernel knows: inode.h */

@@ -149,15 +149,16 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
     int code = attach_mount(serving, text, text_len);
     if (code != ERR_OK)
         return code;
-    mount->session = attach_session(serving->options, mount);
-    if (mount->session && attach_mounted(mount->session, serving->device)) {
-        fuse_session_destroy(mount->session);
-        mount->session = NULL;
+    struct fuse_session *session = attach_session(serving->options, mount);
+    if (session && attach_mounted(session, serving->device)) {
+        fuse_session_destroy(session);
+        session = NULL;
     }
-    if (!mount->session)
+    if (!session)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
     readers_init(&serving->readers);
-    int error = -fuse_session_custom_io(mount->session, &io, serving->device);
+    int error = -fuse_session_custom_io(session, &io, serving->device);
+    mount->session = session; /* From here on, the client thread may send notifications. */
     if (error)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s: %s", mount->mountpoint,
                          strerror(error));

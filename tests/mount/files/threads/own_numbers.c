@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <stdatomic.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -37,4 +38,21 @@ int close_range(unsigned first, unsigned last, int flags)
     if (result == 0 && first_number)
         occupy_lower_numbers();
     return result;
+}
+
+/* A reply on /dev/fuse comes before the request that it causes. ThreadSanitizer sees that order only on a descriptor
+ * whose opening it has seen, but a reloaded program inherits the descriptor. */
+__attribute__((constructor)) static void show_inherited_device(void)
+{
+    struct stat device, found;
+    if (stat("/dev/fuse", &device))
+        return;
+    for (int fd = 0; fd < SHARED_NUMBERS; fd++) {
+        if (fstat(fd, &found) || !S_ISCHR(found.st_mode) || found.st_rdev != device.st_rdev)
+            continue;
+        const int seen = open("/dev/null", O_RDWR | O_CLOEXEC);
+        syscall(SYS_dup3, fd, seen, 0);
+        dup2(seen, fd);
+        close(seen);
+    }
 }
