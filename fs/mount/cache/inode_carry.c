@@ -31,20 +31,20 @@ struct inode_export {
     struct checkpoint *checkpoint;
 };
 
-static void export_inode(const struct inode *inode, struct checkpoint *checkpoint)
+static void export_inode(const struct inode *inode, bool with_data, struct checkpoint *checkpoint)
 {
     if (!inode || !inode->seen || !inode->last.stat.id)
         return;
-    const struct carried_inode record = {inode->id, inode->last.stat, inode->last.has_data};
+    const struct carried_inode record = {inode->id, inode->last.stat, with_data && inode->last.has_data};
     checkpoint_put(checkpoint, &record, sizeof record);
-    checkpoint_put_data(checkpoint, inode->last.data);
+    checkpoint_put_data(checkpoint, with_data ? inode->last.data : NULL);
     checkpoint_put_xattrs(checkpoint, &inode->last.xattrs);
 }
 
 static bool export_open_inode(void *arg, const struct handover_handle *handle)
 {
     const struct inode_export *job = arg;
-    export_inode(inode_find(job->inodes, handle->ino), job->checkpoint);
+    export_inode(inode_find(job->inodes, handle->ino), true, job->checkpoint);
     return false;
 }
 
@@ -84,14 +84,23 @@ static void export_lookups(const struct inodes *inodes, struct checkpoint *check
     checkpoint_end_list(checkpoint);
 }
 
+/* An open that finds no content gets ESTALE, and the kernel repeats the open once. The call of a finder is such a
+ * repetition already. A symlink must leave the repetition to the file at the end of the path. */
+static bool needs_content(const struct inode *inode, const struct state *state)
+{
+    for (const struct finder *finder = inode->finders; finder; finder = finder->next)
+        if (finder->until_ms > clock_ms())
+            return true;
+    return inode->last.stat.kind == KIND_SYMLINK || !state_node(state, inode->id);
+}
+
 void inodes_export(struct mount *mount, struct checkpoint *checkpoint)
 {
     const struct state *state = client_lock(mount->client);
     mutex_lock(&mount->inodes->lock);
     export_lookups(mount->inodes, checkpoint);
     for (const struct inode *inode = mount->inodes->table; inode; inode = inode->hh.next)
-        if (!state_node(state, inode->id))
-            export_inode(inode, checkpoint);
+        export_inode(inode, needs_content(inode, state), checkpoint);
     handover_each_handle(mount->handover, export_open_inode, &(struct inode_export){mount->inodes, checkpoint});
     mutex_unlock(&mount->inodes->lock);
     client_unlock(mount->client);

@@ -5,8 +5,8 @@
 #include "fs/mount/base/checkpoint.h"
 #include "fs/mount/base/mount.h"
 
-/* Exports all lookups, but only the states that the view lacks and those of open files, which another host may remove
- * meanwhile. */
+/* Exports all lookups and states, because another host may remove any znode during the pause. The content of a file is
+ * left out, unless the file is removed, is open, or is about to be opened. */
 void inodes_export(struct mount *mount, struct checkpoint *checkpoint);
 /* inodes_follow_all must follow. */
 void inodes_import(struct inodes *inodes, struct checkpoint *checkpoint);

@@ -14,6 +14,7 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/retry.h"
 #include "fs/mount/ops/txn/txn_file.h"
 #include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/owner.h"
@@ -56,6 +57,7 @@ static int export_worker(struct serving *serving)
     templates_export(mount->templates, checkpoint);
     backups_export(mount->backups, checkpoint);
     routes_export(mount->routes, checkpoint);
+    retries_export(mount, checkpoint);
     inflow_export(serving->inflow, checkpoint);
     ghosts_export(mount->ghosts, checkpoint);
     return checkpoint_close(checkpoint);
@@ -72,6 +74,7 @@ void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool sessi
     templates_import(mount->templates, checkpoint);
     backups_import(mount->backups, checkpoint);
     routes_import(mount->routes, checkpoint);
+    retries_import(mount, checkpoint);
     inflow_import(((struct serving *)mount)->inflow, checkpoint);
 }
 

@@ -10,6 +10,7 @@
 #ifndef PACT_RETRY_H
 #define PACT_RETRY_H
 
+#include "fs/mount/base/checkpoint.h"
 #include "fs/mount/base/mount.h"
 
 enum retry {
@@ -34,5 +35,9 @@ void retry_expect_thread(struct mount *mount, pid_t tid);
 bool retry_must_sync(fuse_req_t req);
 /* Records that such a lookup has found the znode, which is counted already. */
 void retry_found(fuse_req_t req, uint64_t id);
+
+/* No call can be repeated during the pause of a reload, so the time of each expectation begins again at the import. */
+void retries_export(struct mount *mount, struct checkpoint *checkpoint);
+void retries_import(struct mount *mount, struct checkpoint *checkpoint);
 
 #endif
