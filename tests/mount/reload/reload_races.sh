@@ -1,5 +1,5 @@
 #!/bin/bash
-# Another host replaces a file and a symlink without pause while a mount is reloaded. A reload can fall between any two requests
+# Another host replaces a file and a symlink again and again while a mount is reloaded. A reload can fall between any two requests
 # of a call, and the kernel repeats a call only once after ESTALE. No call may fail, also if the reload's pause is long.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -17,11 +17,11 @@ race() {
     rm -f "$WORK/end"
     install_program "$PACT_BIN/pactfs"
     mount_installed "$A" "$SERVERS" -o "$PATIENT,$1"
-    python3 "$HERE/replaced.py" replace "$B/config" "$WORK/end" &
+    python3 "$HERE/replaced.py" replace "$B/config" "$WORK/end" "$A" &
     replacer=$!
     python3 "$HERE/replaced.py" use "$A/config" "$WORK/end" &
     user=$!
-    check "$1: $2 succeeds" "$2"
+    "$2" || fail "$1: a reload has failed"
     touch "$WORK/end"
     check "$1: the other host has no error" wait $replacer
     check "$1: each call has found the whole file" wait $user
