@@ -29,16 +29,23 @@ for program in pactd pactfs pactctl pactfs-queue-lock; do
 done
 
 echo "# Debian 11"
-console() { sed -n '/^```console/,/^```$/ { /^```/!p }' "$SOURCES/README.md"; }
-{ grep -oP '\x60\Kmkdir /mnt/pact;[^\x60]*' "$SOURCES/README.md" && console | sed -n 's/^\$ //p'; } >"$root/src/commands"
-console | grep -v '^\$ ' >"$root/src/expected"
+cp "$SOURCES/README.md" "$(dirname "$0")/console.common" "$root/src"
+cat >"$root/src/commands" <<'END'
+mkdir /mnt/pact /mnt/other
+pactfs embedded:/var/lib/pactfs /mnt/pact || exit
+pactfs -o key=/var/lib/pactfs/mount.key "$(</var/lib/pactfs/address)" /mnt/other || exit
+cd "/src/an archive/share/doc/pactfs"
+root=/src page=README.md scratch=/var/lib commands=0
+. /src/console.common
+run_page
+((commands >= 10))
+END
 cat >"$root/src/first_look" <<'END'
 mount -t tmpfs -o mode=777 none /mnt
 mount -t tmpfs -o mode=777 none /var/lib
 mknod -m 666 /var/lib/fuse c 10 229
 mount --bind /var/lib/fuse /dev/fuse
-PATH="/src/an archive/bin:$PATH" timeout 300 setpriv --reuid "$1" --regid "$1" --clear-groups bash /src/commands >/var/lib/output || :
-diff /src/expected /var/lib/output
+PATH="/src/an archive/bin:$PATH" timeout 300 setpriv --reuid "$1" --regid "$1" --clear-groups bash /src/commands
 END
 for uid in 0 65534; do check "the first look passes as user $uid" old "bash -e ../first_look $uid"; done
 port=$(free_ports 2)

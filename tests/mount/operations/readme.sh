@@ -39,54 +39,8 @@ mkdir "$scratch/home" "$scratch/bin"
 [[ $page == README.md ]] || cd "$scratch/home"
 set +eu +o pipefail -m # A reader's shell has these settings.
 
-# The pages do not show the shell's messages about jobs that have ended.
-job_notices='^\[[0-9]+\][-+ ] |: line [0-9]+: +[0-9]+ (Killed|Terminated) '
-
-# matches EXPECTED: whether the last output is that, with "…" for anything
-matches() {
-    local pattern=${1//\\/\\\\}
-    pattern=${pattern//[*]/\\*} pattern=${pattern//[?]/\\?} pattern=${pattern//[[]/\\[}
-    # shellcheck disable=SC2053  # it is a pattern
-    [[ $(grep -vE "$job_notices" "$scratch/output") == ${pattern//…/*} ]]
-}
-
-# run_as_typed COMMAND EXPECTED: the README has no loops that wait, because a person is slower than the mounts and the jobs.
-run_as_typed() {
-    local deadline=$((SECONDS + 60))
-    : >"$scratch/output"
-    sync /mnt/pact /mnt/other
-    eval "$1" >>"$scratch/output" 2>&1 </dev/null
-    until matches "$2" || ((SECONDS > deadline)); do
-        sleep 0.05
-        [[ $1 != 'ls '* ]] || eval "$1" >"$scratch/output" 2>&1
-    done
-}
-
-# check COMMAND EXPECTED: runs the command in this shell, so that jobs and variables last as they do for a reader
-check() {
-    commands=$((commands + 1))
-    echo "# $1"
-    if [[ $page == README.md ]]; then run_as_typed "$@"; else eval "$1" >"$scratch/output" 2>&1 </dev/null; fi
-    matches "$2" && return
-    printf 'FAIL: %s says\n$ %s\n%s\nand it printed\n%s\n' "$page" "$1" "$2" "$(<"$scratch/output")"
-    exit 1
-}
-
-# run_page: all commands of $page
-run_page() {
-    local command='' expected='' inside='' line
-    while IFS= read -r line; do
-        case $inside$line in
-        '```console') inside=x ;;
-        'x```' | 'x$ '*)
-            [[ -z $command ]] || check "$command" "${expected%$'\n'}"
-            command='' expected=''
-            if [[ $line == '```' ]]; then inside=''; else command=${line#'$ '}; fi
-            ;;
-        x*) expected+=$line$'\n' ;;
-        esac
-    done <"$root/$page"
-}
+# shellcheck source=tests/mount/operations/console.common
+. "$root/tests/mount/operations/console.common"
 
 # Runs the script that copies the keys of an etcd, with a stand-in for etcdctl.
 copy_from_etcd() {
