@@ -155,7 +155,8 @@ void read_ahead_missed(struct mount *mount, uint64_t id)
     const enum subscription_kind kind = node && node_has_names(node) ? SUBSCRIBE_NAMES : SUBSCRIBE_CONTENT;
     if (directory && state_view_bytes(state) < mount->memory) {
         const size_t room = (size_t)((mount->memory - state_view_bytes(state)) / BATCH_FILE_BYTES);
-        count = find_siblings(directory, node, number_min(note_miss(mount->read_ahead, state, node), room), ids);
+        count =
+            find_siblings(directory, node, (size_t)number_min(note_miss(mount->read_ahead, state, node), room), ids);
     }
     client_unlock(mount->client);
     for (size_t i = 0; i < count; i++)

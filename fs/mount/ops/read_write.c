@@ -244,7 +244,8 @@ void op_copy_file_range(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset, 
         reply_code(req, ERR_NOT_SUPPORTED);
         return;
     }
-    const int code = read_bytes(from, &visit, (uint64_t)from_offset, number_min(len, LIMIT_DATA_BYTES), false, &bytes);
+    const int code =
+        read_bytes(from, &visit, (uint64_t)from_offset, (size_t)number_min(len, LIMIT_DATA_BYTES), false, &bytes);
     handle_unlock(from);
     struct edit_request request = {
         .fi = *to_fi, .edit = {EDIT_PUT, (uint64_t)to_offset, bytes}, .make = make_copied_write};

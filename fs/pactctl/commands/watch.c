@@ -358,7 +358,7 @@ static void sweep_view(void *arg)
     watch->swept_names = names < watch->swept_names ? names : watch->swept_names;
     if (state_is_view(state) && top != NULL && names > 2 * watch->swept_names + SWEEP_FROM) {
         watch->swept_names = names;
-        ids = mem_array(names + 1, sizeof *ids);
+        ids = mem_array((size_t)names + 1, sizeof *ids);
     }
     for (uint64_t cursor = 0; ids != NULL && (node = state_each_node(state, &cursor)) != NULL;)
         if (!lies_within(state, top, node) && (node_has_names(node) || node_next_name(node) == NULL))

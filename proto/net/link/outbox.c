@@ -100,7 +100,7 @@ bool outbox_next(const struct outbox *outbox, uint8_t *body, struct piece *piece
                 return true;
         }
         const size_t left = head->len - head->done;
-        const size_t len = number_min(left, piece_limit(outbox, i == 1));
+        const size_t len = (size_t)number_min(left, piece_limit(outbox, i == 1));
         if (!window_admits(&lane->window, len))
             continue;
         *piece = (struct piece){i == 1, head->message + head->done, len, left - len, 1};

@@ -96,11 +96,12 @@ static void measure_rate(struct window *window, uint32_t trip_ms, const struct s
     const uint64_t queue_ms = number_max(trip_ms - window->empty_ms, 1);
     const uint64_t fitting_bytes = flight_bytes * (window->empty_ms + THIN_QUEUE_MS) / queue_ms;
     if (flight_bytes > THIN_LEAST_BYTES || fitting_bytes > flight_bytes)
-        window->thin_bytes = number_max(adjusted(window->thin_bytes, fitting_bytes, flight_bytes), THIN_LEAST_BYTES);
+        window->thin_bytes =
+            (size_t)number_max(adjusted(window->thin_bytes, fitting_bytes, flight_bytes), THIN_LEAST_BYTES);
     const size_t piece_bytes = adjusted(
         window->piece_bytes, flight_bytes * THIN_PIECE_MS / number_max(queue_ms, THIN_PIECE_MS / 2), flight_bytes);
-    window->piece_bytes =
-        number_min(number_max(piece_bytes, THIN_PIECE_BYTES), number_min(window->thin_bytes / 2, FRAME_BODY_BYTES));
+    window->piece_bytes = (size_t)number_min(number_max(piece_bytes, THIN_PIECE_BYTES),
+                                             number_min(window->thin_bytes / 2, FRAME_BODY_BYTES));
 }
 
 /* --- pieces --- */

@@ -38,7 +38,7 @@ static size_t siblings(const struct lock_owner *owner, const struct hook *list)
 static const char *lock_owner_check(const struct state *state)
 {
     const struct lock_table *locks = &state->locks;
-    size_t count = 0, sessions = 0;
+    uint64_t count = 0, sessions = 0;
     for (size_t i = 0; i < locks->owner_count; i++) {
         const struct lock_owner *owner = locks->owners[i];
         size_t held = siblings(owner, &owner->held), waits = siblings(owner, &owner->waits);
