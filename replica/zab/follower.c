@@ -57,8 +57,8 @@ static void receive_new_epoch(struct zab *zab, const struct zab_message *message
     uint64_t last = history_last(&zab->history);
     if (zab->term != 0 || message->round != zab->attempt)
         return; /* an answer to an older attempt */
-    if (message->epoch < epochs.accepted) {
-        follower_leave(zab); /* promised to a newer one */
+    if (message->epoch < epochs.accepted || message->epoch == 0) {
+        follower_leave(zab); /* A newer leader has the promise, or the message is wrong: epochs begin at 1. */
         return;
     }
     epochs.accepted = message->epoch;

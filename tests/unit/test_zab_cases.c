@@ -51,20 +51,26 @@ static struct zab_message vote_for(uint32_t candidate, uint64_t zxid)
         .kind = ZAB_VOTE, .role = ZAB_LOOKING, .round = last_sent(ZAB_VOTE).round, .vote = {candidate, 1, zxid}};
 }
 
-static int start_core(void **unused)
+/* With epoch 0, the core has no history. */
+static void start_in_epoch(uint32_t epoch)
 {
-    (void)unused;
     const struct zab_options options = {.id = SELF,
                                         .members = (uint32_t[]){WORSE, SELF, BETTER},
                                         .member_count = 3,
-                                        .epochs = {.accepted = 1, .current = 1, .voter = true},
+                                        .epochs = {.accepted = epoch, .current = epoch, .voter = true},
                                         .runs = &(struct zab_run){1, 1, ZXID_COUNTER(LAST)},
-                                        .run_count = 1};
+                                        .run_count = epoch ? 1 : 0};
     peers_sync_ms = 0;
     zab = zab_new(&options, now_ms);
     step((struct zab_event){.kind = ZAB_LINK_UP, .peer = WORSE});
     step((struct zab_event){.kind = ZAB_LINK_UP, .peer = BETTER});
     pass_time(1);
+}
+
+static int start_core(void **unused)
+{
+    (void)unused;
+    start_in_epoch(1);
     return 0;
 }
 
@@ -257,6 +263,15 @@ static void an_epoch_below_the_promised_one_is_not_followed(void **unused)
     assert_int_equal(zab_role(zab), ZAB_LOOKING);
 }
 
+static void a_new_replica_does_not_follow_epoch_zero(void **unused)
+{
+    (void)unused;
+    start_in_epoch(0);
+    elect(BETTER, BETTER, LAST);
+    hear(BETTER, (struct zab_message){.kind = ZAB_NEW_EPOCH, .epoch = 0, .round = 1});
+    assert_int_equal(zab_role(zab), ZAB_LOOKING);
+}
+
 static void a_follower_ends_rather_than_cut_a_committed_entry(void **unused)
 {
     (void)unused;
@@ -321,6 +336,7 @@ int main(void)
         CASE(a_stalled_leader_commits_nothing_beyond_its_history),
         CASE(a_follower_forgets_a_barrier),
         CASE(an_epoch_below_the_promised_one_is_not_followed),
+        cmocka_unit_test_teardown(a_new_replica_does_not_follow_epoch_zero, free_core),
         CASE(a_follower_ends_rather_than_cut_a_committed_entry),
         CASE(a_sync_from_another_zxid_resets_the_link),
         CASE(a_snapshot_of_an_earlier_attempt_begins_an_election),
