@@ -2,6 +2,7 @@
  * servers.
  *
  * `sim_test_cases NAME` runs one test, and `sim_test_cases NAME trace` traces that test. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -232,6 +233,37 @@ static void only_an_open_file_may_be_sent_to_a_new_worker(void **unused)
     assert_string_equal(outcome.checker, "Cost");
 }
 
+/* --- a restarted leader --- */
+
+static uint64_t failing_call;
+
+/* Replica 2 leads with a tree that is not yet committed, and needs replica 3, which is behind. */
+static void fail_one_call_of_the_leader(struct cluster *cluster)
+{
+    struct server *leader = cluster->servers[1];
+    start_ensemble(cluster);
+    operator_stop(cluster, "3");
+    expect_ensemble(cluster, "1 2 4 5", NULL);
+    operator_write(cluster, "missed");
+    expect_ensemble(cluster, "1 2 4 5", "missed");
+    operator_stop(cluster, "1 2 4 5");
+    operator_start(cluster, "1 2", members, PLAIN);
+    cluster_pass(cluster, 1000);
+    server_fail_disk(leader, failing_call, 1, EIO);
+    operator_start(cluster, "3", members, PLAIN);
+    cluster_pass(cluster, SETTLE_MS);
+    if (leader->life == 0) /* A failed write ends a replica. */
+        operator_start(cluster, "2", members, PLAIN);
+    expect_ensemble(cluster, "1 2 3", "missed");
+}
+
+static void a_restarted_leader_outlasts_a_failed_read_of_its_log(void **unused)
+{
+    (void)unused;
+    for (failing_call = 0; failing_call < 16; failing_call++)
+        expect_pass(fail_one_call_of_the_leader);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +272,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_mount_with_a_large_file_leaves_a_link_that_delays_large_changes),
         cmocka_unit_test(a_session_outlasts_the_trials_of_servers),
         cmocka_unit_test(only_an_open_file_may_be_sent_to_a_new_worker),
+        cmocka_unit_test(a_restarted_leader_outlasts_a_failed_read_of_its_log),
     };
     traces = argc > 2;
     if (argc > 1)

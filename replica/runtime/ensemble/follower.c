@@ -93,10 +93,11 @@ static void sink_entries(struct replica *replica, void *to, const struct batch *
     }
 }
 
-/* Drops the link. The follower reconnects, and Zab then has a snapshot sent to it. */
+/* Drops the link. The follower reconnects, and gets a snapshot if one is ahead of that follower. Otherwise the log is
+ * read again. */
 static void sink_missing(struct replica *replica, void *to, int code)
 {
-    uint64_t begins = code == ERR_NO_NODE ? store_base_zxid(replica->store) : state_zxid(replica->state);
+    uint64_t begins = code == ERR_NO_NODE ? store_base_zxid(replica->store) : stream_snapshot_zxid(replica);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = begins});
     ensemble_drop(replica, to, code);
 }

@@ -157,6 +157,18 @@ static bool begin_stored(struct replica *replica, struct stream *stream)
     return true;
 }
 
+uint64_t stream_snapshot_zxid(struct replica *replica)
+{
+    struct snapshot_reader *stored;
+    if (replica_is_committed(replica))
+        return state_zxid(replica->state);
+    if (snapshot_reader_open(replica->store, zab_committed(replica->ensemble.zab) + 1, &stored) != ERR_OK)
+        return 0;
+    const uint64_t zxid = snapshot_reader_zxid(stored);
+    snapshot_reader_close(stored);
+    return zxid;
+}
+
 /* Begins a snapshot. Returns false if the receiver must wait, as when all cursors are taken. */
 static bool begin_snapshot(struct replica *replica, struct stream *stream)
 {

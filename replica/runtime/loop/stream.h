@@ -78,6 +78,8 @@ void stream_start_with(struct replica *replica, struct stream *stream, const str
                        struct state *state);
 /* Returns whether this history has, or may have had, an entry with that zxid. */
 bool stream_knows(struct replica *replica, uint64_t zxid);
+/* Returns the zxid of the snapshot that a stream would get now, or 0 if there is none. */
+uint64_t stream_snapshot_zxid(struct replica *replica);
 /* Returns the stamp of the entry with that zxid, or 0 if it is not known here. Zxids are reused after old copies of the
  * data are restored; two histories with the same stamp at a zxid are equal up to there. */
 int64_t stream_stamp_ns(struct replica *replica, uint64_t zxid);
