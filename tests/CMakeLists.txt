@@ -62,9 +62,6 @@ foreach(source ${unit_sources})
   endif()
   set_tests_properties(unit.${name} PROPERTIES LABELS "${labels}" TIMEOUT 600 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
-# With this seed, an answer has more than 8 MiB.
-add_test(NAME unit.large_query_result COMMAND test_query_result)
-set_tests_properties(unit.large_query_result PROPERTIES LABELS "unit;default" ENVIRONMENT "${sanitizer_environment};PACT_SEED=62883555")
 
 # What finds views that are wrong is tried as well: each bug that can be planted (replica/view/plant_view.h) must fail it.
 # Planted bugs tell a sanitizer nothing.

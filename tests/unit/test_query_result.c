@@ -118,6 +118,16 @@ static void assert_told(const struct state *state, const struct query_item *item
     assert_int_equal(node_policy(node).len, item->node.policy.len);
 }
 
+static void assert_tree_told(struct state *state, size_t step)
+{
+    struct bytes left = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), step);
+    uint64_t count = 0;
+    for (struct query_item item; query_next_item(&left, &item); count++)
+        assert_told(state, &item);
+    assert_int_equal(left.len, 0);
+    assert_int_equal(count, state_nodes(state));
+}
+
 /* Each name of a random tree is returned once, with all its attributes and content. */
 static void a_tree_is_told_as_it_is(void **unused)
 {
@@ -125,14 +135,25 @@ static void a_tree_is_told_as_it_is(void **unused)
     FOR_SEEDS (seed, 5) {
         struct workload workload;
         struct state *state = random_state(seed, &workload);
-        struct bytes left = answer(state, below("", QUERY_ALL_BELOW, TELL_CONTENT), 1000 * (1 + (seed - 1) % 5));
-        uint64_t count = 0;
-        for (struct query_item item; query_next_item(&left, &item); count++)
-            assert_told(state, &item);
-        assert_int_equal(left.len, 0);
-        assert_int_equal(count, state_nodes(state));
+        assert_tree_told(state, 1000 * (1 + (seed - 1) % 5));
         state_free(state);
     }
+}
+
+/* Few random trees have more content than the first buffer takes. */
+static void a_large_answer_is_whole(void **unused)
+{
+    (void)unused;
+    static char text[LIMIT_DATA_BYTES];
+    struct story *story = story_new();
+    for (size_t i = 0; i <= ROOM / sizeof text; i++) {
+        const char name[] = {(char)('a' + i), '\0'};
+        memset(text, name[0], sizeof text - 1);
+        assert_int_equal(story_make(story, name, KIND_FILE), ERR_OK);
+        assert_int_equal(story_write(story, name, text), ERR_OK);
+    }
+    assert_tree_told(story->state, 100000);
+    story_free(story);
 }
 
 static void depth_and_detail_are_kept_to(void **unused)
@@ -549,6 +570,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_tree_is_told_as_it_is),
+        cmocka_unit_test(a_large_answer_is_whole),
         cmocka_unit_test(depth_and_detail_are_kept_to),
         cmocka_unit_test(what_is_not_there_is_refused),
         cmocka_unit_test(sessions_locks_and_digest_are_told),

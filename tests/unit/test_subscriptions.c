@@ -301,13 +301,6 @@ static void test_views_are_what_there_is(void **unused)
 #ifndef PACT_PLANT
 /* --- cases that few seeds come upon --- */
 
-/* With this seed, an unborn file has a little data, and its first commit makes it large. */
-static void test_content_stays_at_a_birth(void **unused)
-{
-    (void)unused;
-    run_seed(&(struct run){0}, 34399772);
-}
-
 /* Opens one mount in the story's session, which subscribes to a directory. */
 static struct mount *begin_story(struct run *run, const struct story *story, enum subscription_kind kind,
                                  const char *path)
@@ -390,6 +383,34 @@ static void test_a_directory_is_emptied_and_removed_at_once(void **unused)
     const struct request ops[] = {rename_of("d/f", "f"),
                                   {.kind = OP_DELETE, .delete = {.at = story_at("d"), .version = NO_VERSION_CHECK}}};
     apply_told(&run, story, (struct request){.kind = OP_MULTI, .multi = {ops, 2}});
+    end_story(&run, story, "f");
+}
+
+/* Another session's unborn file has a little data, and its first commit makes the file large. */
+static void test_content_stays_at_a_birth(void **unused)
+{
+    struct run run;
+    struct story *story = story_new();
+    const struct op_create create = {
+        .at = story_at("f"), .kind = KIND_FILE, .mode = 0644, .unborn = true, .data = {"text", 4}};
+    static const char large[LIMIT_LISTED_CONTENT_BYTES + 1];
+    const struct edit edit = {.kind = EDIT_PUT, .data = {large, sizeof large}};
+    const struct op_write write = {.at = story_at("f"), .version = NO_VERSION_CHECK, .edits = &edit, .count = 1};
+    (void)unused;
+    story_version(story, STATE_VERSION);
+    const uint64_t writer = story_session(story, 1);
+    assert_int_equal(story_apply(story, (struct request){.kind = OP_CREATE, .create = create}), ERR_OK);
+    story_session(story, 2);
+    struct mount *mount = begin_story(&run, story, SUBSCRIBE_NAMES, "");
+    subscriber_allow_absent(mount->subscriber);
+    deliver(&run, mount);
+
+    story->session = writer;
+    apply_told(&run, story, (struct request){.kind = OP_WRITE, .write = write});
+    deliver(&run, mount);
+    const uint64_t id = story_stat(story, "f").id;
+    assert_true(node_is_large_directory(state_node(run.state, ROOT_ID)));
+    assert_false(data_is_absent(node_data(state_node(mount->view, id))));
     end_story(&run, story, "f");
 }
 

@@ -135,17 +135,45 @@ static void lies_end_no_core(void **state)
 {
     (void)state;
     uint64_t misled = 0;
-    play(62883797, &misled); /* A leader begins to feed a link that has ended, and then becomes a follower. */
     FOR_SEEDS (seed, SEEDS)
         play(seed, &misled);
     print_message("%d seeds, %d steps each, every tenth with a lie: %llu ensembles misled, no core ended by itself\n",
                   SEEDS, STEPS, (unsigned long long)misled);
 }
 
+/* A core sends no ZAB_UNFEED for a link that has ended. A test replica that fed on would break its core's contract. */
+static void a_feed_that_began_on_a_dead_link_ends(void **state)
+{
+    enum { LEADER = 3, LATE = 1 };
+    struct tale *tale = tale_new(3, 1);
+    struct tale_node *leader = &tale->nodes[LEADER];
+    const struct tale_pipe *pipe = &tale->pipes[LATE][LEADER];
+    (void)state;
+    tale->fixed = true;
+    for (uint32_t id = 1; id <= tale->members; id++)
+        tale_start(tale, id);
+    tale_run(tale, 1000);
+    assert_int_equal(tale_leader(tale), LEADER);
+    tale_power(tale, LATE);
+    tale_start(tale, LATE);
+    const uint64_t until_ms = tale->now_ms + 1000;
+    while (pipe->first == NULL || pipe->first->message.kind != ZAB_ACK_EPOCH)
+        assert_true(tale_next(tale, until_ms));
+
+    const struct zab_message acknowledgement = pipe->first->message;
+    tale_block(tale, LATE, LEADER, true);
+    tale_step(tale, leader, (struct zab_event){.kind = ZAB_RECEIVE, .peer = LATE, .message = &acknowledgement});
+    assert_true(leader->feeding[LATE]);
+    tale_step(tale, leader, (struct zab_event){.kind = ZAB_LINK_DOWN, .peer = LATE});
+    assert_false(leader->feeding[LATE]);
+    tale_free(tale);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lies_end_no_core),
+        cmocka_unit_test(a_feed_that_began_on_a_dead_link_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
