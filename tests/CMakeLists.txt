@@ -216,7 +216,6 @@ endforeach()
 # ThreadSanitizer also watches the real programs.
 set_property(TEST mount.threads APPEND PROPERTY LABELS threads)
 set_tests_properties(mount.threads PROPERTIES TIMEOUT 400)
-set_tests_properties(mount.zookeeper_scenes PROPERTIES TIMEOUT 3600) # With PACT_SOAK it plays all scenes.
 if(TEST mount.oldest_kernel_all)
   set_tests_properties(mount.oldest_kernel_all PROPERTIES TIMEOUT 21600)
 endif()
@@ -272,6 +271,13 @@ if(PACT_FUZZ)
     set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${fuzz_timeout}
                                                  ENVIRONMENT "${sanitizer_environment}")
   endforeach()
+endif()
+
+# With PACT_SOAK, an ordinary test does up to a hundred times its work, and mount.netns alone runs for an hour.
+if(NOT "$ENV{PACT_SOAK}" STREQUAL "")
+  get_directory_property(tests TESTS)
+  list(REMOVE_ITEM tests mount.oldest_kernel_all)
+  set_tests_properties(${tests} PROPERTIES TIMEOUT 7200)
 endif()
 
 add_subdirectory(bench)
