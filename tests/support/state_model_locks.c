@@ -96,25 +96,29 @@ static bool blocks(const struct model *model, const struct model_wait *wait, siz
 typedef bool (*blocks_fn)(const struct model *model, const struct model_wait *wait, size_t place,
                           const struct model_owner *owner, const struct model_owner *asker);
 
-/* Whether `from` waits for `to`, by as many steps as it takes: what is reached grows until it does not. */
+/* Whether `from` waits for `to`, by as many steps as it takes. The search is breadth first. */
 static bool leads(const struct model *model, blocks_fn step, const struct model_owner *from,
                   const struct model_owner *to, const struct model_owner *asker)
 {
     const struct model_locks *locks = &model->locks;
     bool reached[MODEL_WAITS] = {false}; /* the owner of this waiter is reached */
-    for (bool grown = true; grown;) {
-        grown = false;
+    size_t queue[MODEL_WAITS], count = 0;
+    for (size_t i = 0; i < locks->wait_count; i++) {
+        reached[i] = same(&locks->waits[i].owner, from);
+        if (reached[i])
+            queue[count++] = i;
+    }
+    for (size_t next = 0; next < count; next++) {
+        const size_t place = queue[next];
+        if (step(model, &locks->waits[place], place, to, asker))
+            return true;
         for (size_t i = 0; i < locks->wait_count; i++) {
-            bool now = same(&locks->waits[i].owner, from);
-            for (size_t j = 0; j < locks->wait_count && !now; j++)
-                now = reached[j] && step(model, &locks->waits[j], j, &locks->waits[i].owner, asker);
-            grown |= now && !reached[i];
-            reached[i] |= now;
+            if (reached[i] || !step(model, &locks->waits[place], place, &locks->waits[i].owner, asker))
+                continue;
+            reached[i] = true;
+            queue[count++] = i;
         }
     }
-    for (size_t i = 0; i < locks->wait_count; i++)
-        if (reached[i] && step(model, &locks->waits[i], i, to, asker))
-            return true;
     return false;
 }
 
