@@ -96,6 +96,7 @@ kill_replica $g
 start_replica "$l" --snapshot-every 100
 start_replica $f --snapshot-every 100
 check "one that is far behind makes a quorum with one that was killed" eventually leader
+check "the mount comes back" eventually touch "$mnt"
 check "and has all of it" eventually test -d "$mnt/while-away-229"
 check "  written to as well" mkdir "$mnt/after-all"
 start_replica $g --snapshot-every 100

@@ -117,7 +117,8 @@ forget
 echo x >"$A/busy/1"
 check "the watched file is heard" eventually grep -q CLOSE_WRITE "$WORK/events"
 end_watch
-let_go() { beat && (($(names) < 200)); }
+in_root=("$A"/*) # The mount always keeps these names.
+let_go() { beat && (($(names) - ${#in_root[@]} < 100)); }
 if needs pruning; then
     check "without the watch, the directory is let go" eventually let_go
 fi

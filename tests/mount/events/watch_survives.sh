@@ -104,7 +104,7 @@ after_a_snapshot() {
     mv "$A/w/moved" "$A/w/g"
     for ((i = 0; i < 1000; i++)); do
         [[ -e $oldest ]] || break
-        head -c 1000000 /dev/zero >"$A/much"
+        head -c 1000000 /dev/urandom >"$A/much" # A rewrite logs only the blocks that differ.
     done
     [[ ! -e $oldest ]] || fail "replica 1 purges nothing after $i MB"
     rm -r "$WORK/data-3"

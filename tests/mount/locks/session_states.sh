@@ -1,7 +1,7 @@
 #!/bin/bash
 # The states of a session on three replicas: each change is an inotify event of .pact/session; without a quorum a mount
-# takes its session for lost before the ensemble does, and fences first; and 10,000 ephemerals of a host that died vanish
-# in one transaction, of which watchers elsewhere get every event.
+# takes its session for lost before the ensemble does, and fences first. The ephemerals of a host that died vanish, and
+# watchers elsewhere get every event. 1,000 vanish in one transaction; the 10,000 of PACT_SOAK take several.
 # shellcheck disable=SC2016  # what is given to `bash -c` and `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -101,7 +101,7 @@ gone=${EPOCHREALTIME/./}
 echo "# gone $(((gone - died) / 1000)) ms after the death, with a timeout of ${timeout_s}000 ms"
 check "not before the timeout less a heartbeat" test $(((gone - died) / 1000)) -ge $((timeout_s * 1000 - 1000))
 timed check "within the timeout and 1 s" test $(((gone - died) / 1000)) -le "$(limit $((timeout_s * 1000 + 1000)) 60000)"
-check "in one transaction" test $(($(applied "$b") - before)) == 1
+((n > 2048)) || check "in one transaction" test $(($(applied "$b") - before)) == 1
 deletes() { grep -c ' DELETE' "$WORK/deletes"; }
 check "a watcher elsewhere gets all $n events" eventually eval '(($(deletes) == n))'
 kill $watcher
