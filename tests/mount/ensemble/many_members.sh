@@ -10,6 +10,10 @@ add_observer() {
     newcomer "$1"
     ctl member add "$1=$PLACE" --observer >"$WORK/added" 2>&1 || fail "replica $1 is not added: $(<"$WORK/added")"
 }
+stop_observers() {
+    local id
+    for id in "${!REPLICA_PIDS[@]}"; do ((id == 1)) || stop_replica "$id"; done
+}
 
 start_ensemble 1 --state-version 13
 for id in {2..16}; do add_observer "$id"; done
@@ -20,7 +24,16 @@ check "the list stays as it was" lists 1 16
 stop_replica 1
 start_replica 1
 eventually version_is "$(newest_version)" || fail "the state version is not raised"
-for ((id = 17; id <= last; id++)); do add_observer "$id"; done
+# Every member links to every other, so about 45 replicas saturate two processors. The load grows with the square of their number.
+together=$last
+if ((last == 64 && $(nproc) < 8)); then
+    leave_out "this machine has too few processors to run 64 members at once"
+    together=17
+fi
+for ((id = 17; id <= last; id++)); do
+    ((id <= together)) || stop_observers
+    add_observer "$id"
+done
 if ((last == 64)); then
     place
     check "a 65th member is refused" ctl_refuses "more members" 1 member add "65=$PLACE" --observer
