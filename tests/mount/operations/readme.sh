@@ -79,11 +79,19 @@ run_crontab() {
     check "$(sed -n '/^```crontab/ { n; p }' "$root/README.md" | cut -d ' ' -f 6- | sed s,/usr/local/bin/,,)" alone
 }
 
+# A reader runs tests/run, and so this test, while the mounts of the quickstart are still there.
+run_beside_quickstart() {
+    [[ ${BESIDE_QUICKSTART:-} ]] ||
+        check "BESIDE_QUICKSTART=1 PAGES=README.md tests/mount/support/if_mountable ${script@Q}" '…readme: … what README.md says'
+    check 'cat /mnt/{pact,other}/web.conf' $'workers = 8\nworkers = 8'
+}
+
 commands=0 PATH=$scratch/bin:$PATH
 run_page
 case $page in
 README.md)
     run_crontab
+    run_beside_quickstart
     check 'examples/quickstart 2>&1 | tail -n 1' 'The mount stays …'
     check 'examples/quickstart --stop; pgrep -a -r D,R,S ^pact' 'Unmounted … with examples/quickstart.'
     ;;
