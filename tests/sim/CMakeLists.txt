@@ -41,6 +41,7 @@ function(sim_test name)
   set_tests_properties(sim.${name} PROPERTIES LABELS "sim;long;default" TIMEOUT 900 ENVIRONMENT "${sanitizer_environment}")
 endfunction()
 sim_test(seeds --seeds 1:40)
+set_tests_properties(sim.seeds PROPERTIES COST 100) # This test is the longest, so it starts first.
 # A leader and one follower of five are cut off, and must confirm no fresh read.
 sim_test(desertion --replicas 5 --faults 1048576 --no-files --seeds 1:24)
 sim_test(stalls --scene 7 --seeds 1:6)
