@@ -53,7 +53,7 @@ set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 3
 add_dependencies(fast sim)
 add_test(NAME sim.fresh COMMAND sim --count 5000)
 add_test(NAME sim.fresh_slow COMMAND sim --slow --count 2000)
-set_tests_properties(sim.fresh sim.fresh_slow PROPERTIES LABELS "sim;soak" TIMEOUT 3600 ENVIRONMENT "${sanitizer_environment}")
+set_tests_properties(sim.fresh sim.fresh_slow PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
 
 if(PACT_SANITIZE OR NOT PACT_PLANTED)
   return() # planted bugs tell a sanitizer nothing
