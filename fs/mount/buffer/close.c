@@ -196,8 +196,8 @@ int written_flushed(struct written *written, struct descriptor *descriptor, enum
     if (!descriptor->writes && descriptor->paged && !descriptor->behind_prev && descriptor->file->behind) {
         descriptor->paged = false;
         *pages = PAGES_DROP;
-    } else if ((descriptor->error || pending_is_doomed(pending_of(descriptor))) && has_other_reading(descriptor)) {
-        *pages = PAGES_RESTORE;
+    } else if (descriptor->error || pending_is_doomed(pending_of(descriptor))) {
+        *pages = has_other_reading(descriptor) ? PAGES_RESTORE : PAGES_RESIZE;
     }
     return descriptor->bookmark->user == USED_BY_OPENER ? descriptor->error : written_report(written, descriptor);
 }

@@ -290,6 +290,7 @@ enum pages_fate {
     PAGES_STAY,
     PAGES_DROP,    /* They show a newer version than other descriptors keep. */
     PAGES_RESTORE, /* They and the kernel's size show writes that are dropped. */
+    PAGES_RESIZE,  /* The same without a reader. The next open drops the pages, but would keep the kernel's size. */
 };
 /* Ends a FLUSH whose waiter has its answer. Returns the result of the close. */
 int written_flushed(struct written *written, struct descriptor *descriptor, enum pages_fate *pages);

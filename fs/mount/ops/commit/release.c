@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
@@ -165,11 +166,16 @@ static void work_on_pages(struct alarm *alarm, bool stopping)
     free(work);
 }
 
-/* The kernel may come back with a request, so a handler's thread cannot do this. Returns false if nothing is to do. */
+/* The kernel may come back with a request, so a handler's thread cannot drop pages. Returns whether another thread
+ * goes on with the work. */
 static bool begin_page_work(struct page_work work)
 {
     if (work.fate == PAGES_STAY || work.handle->control != CONTROL_NONE)
         return false;
+    if (work.fate == PAGES_RESIZE) {
+        cache_forget_attr(work.handle->mount, work.handle->id);
+        return false;
+    }
     work.alarm.ring = work_on_pages;
     writeback_set_alarm(handle_ref(work.handle)->mount->writeback, mem_copy(&work, sizeof work));
     return true;

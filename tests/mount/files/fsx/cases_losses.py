@@ -64,6 +64,30 @@ def copy_after_loss(scene, how, copies):
     expect('the copy', reader(calls.read_by_sendfile, fd, 2 * len(MUCH), 0), MUCH)
 
 
+@case(8, 'a new descriptor copies all of the old version after a writer with {descriptors} {how} and {end}',
+      descriptors=('one descriptor', 'two descriptors'), end=('is killed', 'closes in vain'),
+      how=('has emptied the file', 'has emptied and unlocked the file', 'has shortened the file', 'has written'))
+def new_copy_after_loss(scene, descriptors, how, end):
+    scene.mkdir('small')
+    scene.plant('small/f', MUCH)
+    writer = scene.writing('small/f', None, O_WRONLY)[0] if descriptors == 'two descriptors' else None
+    writer, written = scene.writing('small/f', NEW if 'written' in how else None, O_WRONLY if 'shortened' in how else REWRITE, writer)
+    if 'shortened' in how:
+        writer(os.ftruncate, written, 1)
+    elif 'unlocked' in how:
+        writer(calls.lock, written, 'flock')
+        writer(calls.unlock, written, 'flock')
+    if end == 'is killed':
+        writer.kill()
+    else:
+        writer(os.pwrite, written, NEW, len(MUCH))
+        writer(os.pwrite, written, NEW, 0)
+        scene.limit('small', len(MUCH))
+        expect('the close', calls.outcome(writer, os.close, written), 'EDQUOT')
+    reader, fd = scene.reading('small/f')
+    expect('the copy', reader(calls.read_by_sendfile, fd, 2 * len(MUCH), 0), MUCH)
+
+
 @case(8, 'the next holder finds the old version after a holder of {kind} is killed (lock opened {order})', kind=('flock', 'fcntl'),
       order=('first', 'last'))
 def killed_holder(scene, kind, order):
