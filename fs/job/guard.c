@@ -20,14 +20,15 @@ enum { RENEW_MS = 200 };
 enum job_state {
     JOB_WAITS,
     JOB_RUNS,
-    JOB_ENDED,  /* The command has ended by itself. */
+    JOB_ENDED,  /* The command has ended by itself, or at the wrapper's request. */
     JOB_LAPSED, /* The guard has ended the job. */
 };
 
 /* SIGCHLD makes the guard read these again. */
 struct guard_orders {
     _Atomic enum job_state state;
-    _Atomic uint64_t until_ms; /* On clock_boot_ms. */
+    _Atomic uint64_t until_ms;       /* On clock_boot_ms. */
+    _Atomic uint64_t grace_until_ms; /* It is 0 until the wrapper asks for the end of the job. */
     uint32_t kill_after_ms;
     char variable[2 * LIMIT_PATH_BYTES];
 };
@@ -45,6 +46,11 @@ static void await_start(const struct guard_orders *orders, pid_t wrapper)
         _exit(EXIT_FAILED);
 }
 
+static bool is_job_wanted(const struct guard_orders *orders, pid_t wrapper)
+{
+    return getppid() == wrapper && orders->grace_until_ms == 0;
+}
+
 /* Keeps the place while the job's last output drains. A reader may not have its pipe yet, so
  * any orphan gets a moment. */
 static void let_drain(struct guard *guard, pid_t wrapper)
@@ -52,7 +58,7 @@ static void let_drain(struct guard *guard, pid_t wrapper)
     struct runner *runner = &guard->runner;
     const uint64_t last_ms = clock_boot_ms() + JOB_DRAIN_MS;
     uint64_t until_ms = clock_boot_ms() + RENEW_MS;
-    while (runner_has_orphans(runner) && !runner->told_to_end && getppid() == wrapper) {
+    while (runner_has_orphans(runner) && !runner->told_to_end && is_job_wanted(guard->orders, wrapper)) {
         if (runner_is_draining(runner))
             until_ms = last_ms;
         if (clock_boot_ms() >= number_min(until_ms, guard->orders->until_ms)) {
@@ -64,6 +70,23 @@ static void let_drain(struct guard *guard, pid_t wrapper)
     }
 }
 
+/* The grace period can begin during the wait, because a signal to the process group may end the command first. */
+static void stop_job(struct guard *guard, pid_t wrapper)
+{
+    const struct guard_orders *orders = guard->orders;
+    struct runner *runner = &guard->runner;
+    const uint64_t earliest_ms = clock_boot_ms() + runner->kill_after_ms;
+    runner_terminate(runner);
+    while (runner_has_orphans(runner)) {
+        const uint64_t granted_ms = getppid() == wrapper ? number_min(orders->grace_until_ms, orders->until_ms) : 0;
+        const uint64_t kill_ms = number_max(earliest_ms, granted_ms);
+        if (clock_boot_ms() >= kill_ms)
+            break;
+        runner_wait(runner, kill_ms);
+    }
+    runner_kill(runner);
+}
+
 _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
 {
     struct guard_orders *orders = guard->orders;
@@ -71,6 +94,7 @@ _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
     prctl(PR_SET_NAME, "pact-guard"); /* `killall pactctl` must leave the guard to its work. */
     prctl(PR_SET_PDEATHSIG, SIGCHLD);
     runner_after_fork(runner, wrapper);
+    runner_relay_more(runner); /* No signal for the job may end the guard, even if that signal ends the wrapper. */
     runner->relay = guard->relay;
     runner->redirections = guard->redirections;
     await_start(orders, wrapper);
@@ -80,13 +104,13 @@ _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
     runner->status = runner_start(runner, guard->command);
     setsid();
     signal(SIGPIPE, SIG_IGN); /* A message that nobody reads must not end the guard. */
-    while (runner->child != 0 && getppid() == wrapper && clock_boot_ms() < orders->until_ms)
+    while (runner->child != 0 && is_job_wanted(orders, wrapper) && clock_boot_ms() < orders->until_ms)
         runner_wait(runner, orders->until_ms);
-    const enum job_state state = runner->child != 0 ? JOB_LAPSED : JOB_ENDED;
+    const enum job_state state = runner->child != 0 && orders->grace_until_ms == 0 ? JOB_LAPSED : JOB_ENDED;
     if (state == JOB_ENDED && !guard->leaves_orphans && runner->fatal_signal == 0)
         let_drain(guard, wrapper);
-    if (state == JOB_LAPSED || runner->told_to_end || !guard->leaves_orphans)
-        runner_stop(runner);
+    if (runner->child != 0 || runner->told_to_end || !guard->leaves_orphans)
+        stop_job(guard, wrapper);
     orders->state = state;
     runner->signal = runner->fatal_signal;
     _exit(runner_end(runner, runner->status));
@@ -98,8 +122,9 @@ int guard_begin(struct guard *guard)
 {
     const pid_t wrapper = getpid();
     runner_begin(&guard->runner);
-    runner_relay_more(&guard->runner);
-    guard->runner.relay = RELAY_TO_CHILD;
+    if (guard->grace_ms == 0)
+        runner_relay_more(&guard->runner);
+    guard->runner.relay = guard->grace_ms == 0 ? RELAY_TO_CHILD : RELAY_TO_NONE;
     guard->orders = mmap(NULL, sizeof *guard->orders, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     fflush(stdout);
     guard->pid = guard->orders == MAP_FAILED ? -1 : fork();
@@ -130,6 +155,15 @@ static int tell_lost_place(const struct guard *guard, const char *place, int cod
                 guard->command[0], guard->orders->state == JOB_WAITS ? "not started" : "ended");
 }
 
+static void begin_grace_if_told(struct guard *guard)
+{
+    if (guard->grace_ms == 0 || !guard->runner.told_to_end || guard->stop_signal != 0)
+        return;
+    guard->stop_signal = guard->runner.signal;
+    guard->orders->grace_until_ms = clock_boot_ms() + guard->grace_ms;
+    kill(guard->pid, SIGCHLD);
+}
+
 int guard_run(struct guard *guard, const char *place, int (*renew)(void *arg, struct lease *lease), void *arg)
 {
     struct runner *runner = &guard->runner;
@@ -145,8 +179,10 @@ int guard_run(struct guard *guard, const char *place, int (*renew)(void *arg, st
         return fail("%s is not started, because the process that guards it was killed", guard->command[0]);
     runner->child = guard->pid;
     while (code == ERR_OK &&
-           runner_wait(runner, clock_boot_ms() + number_min(RENEW_MS, lease.timeout_ms / 16)) != RUNNER_CHILD)
+           runner_wait(runner, clock_boot_ms() + number_min(RENEW_MS, lease.timeout_ms / 16)) != RUNNER_CHILD) {
+        begin_grace_if_told(guard);
         code = renew_orders(guard, renew, arg, &lease);
+    }
     if (runner->child != 0)
         kill(guard->pid, SIGCHLD);
     const int status = runner_finish(runner);
@@ -168,5 +204,7 @@ int guard_end(struct guard *guard, int code)
     }
     if (guard->orders != MAP_FAILED)
         munmap(guard->orders, sizeof *guard->orders);
+    if (guard->stop_signal != 0)
+        guard->runner.signal = guard->stop_signal;
     return runner_end(&guard->runner, code);
 }

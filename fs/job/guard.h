@@ -13,11 +13,15 @@ struct guard {
     /* The caller sets these. */
     char *const *command;
     bool leaves_orphans; /* What the command has started may outlive the command's own end. */
+    /* Unless it is 0, no signal is passed on. A signal that asks for the end then sends SIGTERM to the whole job, which
+     * has this long to end while its place is certain. */
+    uint32_t grace_ms;
     enum relay relay;
     struct redirections redirections;
 
     struct runner runner; /* The wrapper's own. Its child is the guard, once the job has started. */
     pid_t pid;
+    int stop_signal;             /* The signal that has begun the grace period, or 0. guard_end raises it. */
     struct guard_orders *orders; /* Shared with the guard. */
 };
 

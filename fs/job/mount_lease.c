@@ -24,7 +24,7 @@ int mount_lease_open(const char *path)
     const int fd = open(data, O_RDONLY | O_CLOEXEC);
     free(data);
     if (fd < 0)
-        return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        return errno == ETIMEDOUT ? -1 : open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (flock(fd, LOCK_SH | LOCK_NB) == 0 || errno == EWOULDBLOCK)
         return fd;
     const int error = errno;

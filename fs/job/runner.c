@@ -217,7 +217,7 @@ static enum runner_event take_signal(struct runner *runner, const struct signalf
     if (runner->sender != 0 && sender != runner->sender && sender != runner->child)
         return RUNNER_WOKEN;
     const bool ends = number == SIGTERM || number == SIGINT || number == SIGHUP || number == SIGQUIT;
-    const bool forwards = runner->child != 0 && !has_reached_group(info);
+    const bool forwards = runner->child != 0 && !has_reached_group(info) && !(ends && runner->relay == RELAY_TO_NONE);
     if (forwards && ends && runner->relay == RELAY_TO_ALL)
         signal_descendants(runner, number);
     else if (forwards && kill(runner->child, number) != 0)
@@ -297,10 +297,20 @@ int runner_start(struct runner *runner, char *const *command)
 void runner_stop(struct runner *runner)
 {
     uint64_t until_ms = clock_boot_ms() + runner->kill_after_ms;
-    if (reap(runner))
-        signal_descendants(runner, SIGTERM);
+    runner_terminate(runner);
     while (reap(runner) && runner_wait(runner, until_ms) != RUNNER_LATE)
         ;
+    runner_kill(runner);
+}
+
+void runner_terminate(struct runner *runner)
+{
+    if (reap(runner))
+        signal_descendants(runner, SIGTERM);
+}
+
+void runner_kill(struct runner *runner)
+{
     while (reap(runner)) { /* The loop also kills processes that were started meanwhile. */
         signal_descendants(runner, SIGKILL);
         runner_wait(runner, clock_boot_ms() + KILL_AGAIN_MS);

@@ -11,12 +11,14 @@
 
 /* These are a shell's exit codes. The signal's number is added to EXIT_SIGNAL. */
 enum { EXIT_NOT_RUNNABLE = 126, EXIT_NOT_FOUND = 127, EXIT_SIGNAL = 128 };
+enum { STOP_GRACE_MS = 10000 }; /* A recipe that is told to end gives its job or its reload this long. */
 #define NO_LIMIT_MS UINT64_MAX
 
 /* Who gets a signal that asks for the end. Any other signal goes to the command alone. */
 enum relay {
     RELAY_TO_ALL, /* All descendants, because a shell would exit and leave its child running. */
     RELAY_TO_CHILD,
+    RELAY_TO_NONE,
 };
 
 /* What a command gets in place of this process's own. The descriptors are borrowed, and 0 or NULL changes nothing. */
@@ -65,7 +67,7 @@ void runner_wake(struct runner *runner);
 
 enum runner_event {
     RUNNER_WOKEN,
-    RUNNER_SIGNAL, /* runner->signal has arrived. A running command has received it too. */
+    RUNNER_SIGNAL, /* runner->signal has arrived. It was passed on as `relay` says. */
     RUNNER_CHILD,  /* The command has ended with runner->status. */
     RUNNER_LATE
 };
@@ -76,6 +78,9 @@ enum runner_event runner_wait(struct runner *runner, uint64_t until_ms);
 int runner_start(struct runner *runner, char *const *command);
 /* Terminates the command and all its descendants: SIGTERM first, and SIGKILL after kill_after_ms. */
 void runner_stop(struct runner *runner);
+/* These are the two steps of runner_stop, for a caller that decides how long to wait in between. */
+void runner_terminate(struct runner *runner);
+void runner_kill(struct runner *runner);
 /* Returns whether processes that the command has started are still running. */
 bool runner_has_orphans(struct runner *runner);
 /* Returns whether one of them reads a pipe of the job, as the gzip of `>(gzip >FILE)` does. */

@@ -109,8 +109,9 @@ int recipe_double_barrier(char **words)
     const int status = job_end(&job);
     if (!is_kept)
         return EXIT_FAILED;
-    if (rmdir(barrier.place.text) != 0)
-        return fail_on(barrier.place.text, errno);
+    error = place_remove(barrier.place.text);
+    if (error != 0)
+        return fail_on(barrier.place.text, error);
     return follow_until(&barrier.follow, look_for_departures, &barrier, &barrier.is_done) == EXIT_DONE ? status
                                                                                                        : EXIT_FAILED;
 }

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "fs/recipes/base/arguments.h"
-#include "fs/recipes/base/quote.h"
 #include "proto/base/memory.h"
 #include "proto/os/draft_file.h"
 
@@ -21,7 +20,7 @@ int registry_create_entry(const char *path, const char *entry, const char *addre
     return error;
 }
 
-static char *address_in(const struct file_data *content)
+char *registry_address(const struct file_data *content)
 {
     char *address = mem_new(content->len + 1);
     size_t len = 0;
@@ -31,22 +30,6 @@ static char *address_in(const struct file_data *content)
     while (len > 0 && address[len - 1] == '\n')
         address[--len] = '\0';
     return address;
-}
-
-char *registry_format(const struct scan *scan, void (*print)(FILE *to, const char *name, const char *address))
-{
-    char *text = NULL;
-    size_t len;
-    FILE *to = mem_check(open_memstream(&text, &len));
-    for (const struct scan_entry *entry = scan->entries; entry != NULL; entry = entry->hh.next) {
-        if (entry->state.content.at == NULL)
-            continue;
-        char *name = quote_unprintable(basename(entry->path)), *address = address_in(&entry->state.content);
-        print(to, name, address);
-        free(name);
-        free(address);
-    }
-    return mem_check(fclose(to) == 0 ? text : NULL);
 }
 
 bool take_address(char ***words, const char **address)

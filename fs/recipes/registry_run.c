@@ -14,6 +14,7 @@
 
 #include "fs/recipes/base/hook.h"
 #include "fs/recipes/base/place.h"
+#include "fs/recipes/follow/follow.h"
 #include "fs/recipes/recipes.h"
 #include "fs/recipes/registry.h"
 #include "proto/os/clock.h"
@@ -134,6 +135,14 @@ static void start_owner(struct registration *own)
     _exit(EXIT_DONE);
 }
 
+/* `systemctl kill` sends these to all processes of a service. The owner and its checks inherit the setting. */
+static void ignore_reload_signals(void)
+{
+    signal(SIGHUP, SIG_IGN);
+    signal(SIGUSR1, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN);
+}
+
 /* The helpers must not keep the service's pipes, sockets or locks open, nor get the signals of its terminal. */
 static void detach_from_service(void)
 {
@@ -170,6 +179,7 @@ static int become_service(struct registration *own, char **command)
     if (supervisor < 0)
         return fail_on(command[0], errno);
     if (supervisor == 0) {
+        ignore_reload_signals();
         close(started[1]);
         (void)!read(started[0], &(char){0}, 1); /* A command that cannot be executed is never listed. */
         supervise_owners(own, service);

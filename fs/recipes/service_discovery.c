@@ -1,35 +1,42 @@
 /* service-discovery: keeps the servers of an nginx upstream equal to a registry. */
+#include "fs/recipes/base/outage.h"
 #include "fs/recipes/follow/observer.h"
 #include "fs/recipes/local/generated.h"
 #include "fs/recipes/recipes.h"
-#include "fs/recipes/registry.h"
-#include "proto/base/text.h"
+#include "fs/recipes/upstream.h"
+#include "proto/os/clock.h"
 
-/* nginx refuses an upstream without servers. It never connects to a server that is marked as down. */
-#define NO_SERVERS "server 127.0.0.1:1 down; # the registry is empty\n"
-
-/* Whoever can write to the registry must not be able to add a directive to nginx's configuration. */
-static void print_upstream_server(FILE *to, const char *name, const char *address)
-{
-    if (address[strspn(address, " ")] != '\0' && !text_has_control(address) && strpbrk(address, ";{}#\"'\\") == NULL)
-        fprintf(to, "server %s; # %s\n", address, name);
-}
-
-static bool install_upstream(struct generated *file, const struct scan *scan)
+static bool install_upstream(struct generated *file, const struct upstream *upstream)
 {
     if (!generated_begin(file))
         return false;
-    char *servers = registry_format(scan, print_upstream_server);
-    const int error = write_fully(file->draft, bytes_of_text(*servers != '\0' ? servers : NO_SERVERS));
+    char *servers = upstream_format(upstream);
+    const int error = write_fully(file->draft, bytes_of_text(servers));
     const bool is_installed = fail_on(file->draft_path.text, error) == EXIT_DONE && generated_install(file);
     free(servers);
     generated_discard(file);
     return is_installed;
 }
 
-int recipe_service_discovery(char **words)
+static int follow_registry(const char *registry, struct generated *file)
 {
     struct observer observer;
+    struct upstream upstream = {0};
+    observer_init(&observer, registry, registry, SCAN_DIRECTORY);
+    for (enum observation seen; (seen = observer_wait(&observer, file->reload_ms)) != OBSERVED_LOSS;) {
+        if (seen == OBSERVED_CHANGE) {
+            observer.repeat_ms = upstream_update(&upstream, &observer.scan, outage_last_ms(), clock_boot_ms());
+            if (!install_upstream(file, &upstream))
+                observer_repeat(&observer);
+        }
+        generated_reload(file);
+    }
+    upstream_clear(&upstream);
+    return EXIT_FAILED;
+}
+
+int recipe_service_discovery(char **words)
+{
     const char *registry, *path;
     if (!take_path(&words, "REGISTRY", &registry) || !take_path(&words, "FILE", &path) ||
         (*words != NULL && !take_command(&words)))
@@ -38,11 +45,7 @@ int recipe_service_discovery(char **words)
     if (require_mount(registry) != EXIT_DONE || !generated_open(&file, path) ||
         require_directory(registry) != EXIT_DONE)
         return EXIT_FAILED;
-    observer_init(&observer, registry, registry, SCAN_DIRECTORY);
-    for (enum observation seen; (seen = observer_wait(&observer, file.reload_ms)) != OBSERVED_LOSS;) {
-        if (seen == OBSERVED_CHANGE && !install_upstream(&file, &observer.scan))
-            observer_repeat(&observer);
-        generated_reload(&file);
-    }
-    return EXIT_FAILED;
+    if (!outage_monitor_start(registry))
+        fail("warning: cannot start a thread, so a long outage can empty %s", path);
+    return follow_registry(registry, &file);
 }

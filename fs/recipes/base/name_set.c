@@ -6,11 +6,15 @@
 
 #include "proto/base/memory.h"
 
-static int collate(const void *left, const void *right)
+int name_collate(const char *a, const char *b)
 {
-    const char *a = *(const char *const *)left, *b = *(const char *const *)right;
     const int order = strcoll(a, b);
     return order != 0 ? order : strcmp(a, b);
+}
+
+static int collate(const void *left, const void *right)
+{
+    return name_collate(*(const char *const *)left, *(const char *const *)right);
 }
 
 const char *name_set_at(const struct name_set *set, size_t index)

@@ -10,6 +10,9 @@ struct name_set {
     size_t first, count, room; /* The names begin at slot `first`, so removing the first name moves nothing. */
 };
 
+/* Compares two names in that order, like strcmp. */
+int name_collate(const char *a, const char *b);
+
 const char *name_set_at(const struct name_set *set, size_t index);
 bool name_set_has(const struct name_set *set, const char *name);
 /* These two return whether the set has changed. */

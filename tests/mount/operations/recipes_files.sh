@@ -29,7 +29,7 @@ for recipe in config-render service-discovery; do
     check "a symlink stays" test -L "$dir/conf"
 
     cp /dev/zero "$dir/filler" 2>/dev/null
-    publish "$(printf 'second%09999d' 0)"
+    publish second
     check "a full disk is reported" eventually grep -q 'No space' "$dir.said"
     check "  and the good file stays" grep -q first "$dir/conf"
     check "  without a reload" lines "$dir.loaded" 1

@@ -1,0 +1,98 @@
+#include "fs/recipes/base/outage.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <sys/statvfs.h>
+#include <sys/xattr.h>
+
+#include "fs/client/text/lease_text.h"
+#include "fs/job/message.h"
+#include "fs/job/runner.h"
+#include "fs/recipes/base/files.h"
+#include "fs/recipes/base/mounted.h"
+#include "proto/os/clock.h"
+#include "proto/os/signals.h"
+
+enum { OUTAGE_POLL_MS = 500 };
+/* A failover is shorter. The own session's timeout is no measure, because other hosts may have shorter timeouts. */
+enum { OUTAGE_SILENCE_MS = 3000 };
+
+static _Atomic uint64_t last_outage_ms;
+
+static bool is_mounted_read_only(const char *directory)
+{
+    struct statvfs filesystem;
+    return statvfs(directory, &filesystem) == 0 && (filesystem.f_flag & ST_RDONLY) != 0;
+}
+
+bool outage_wait(const char *directory, int error)
+{
+    if (!is_outage_errno(error) || (error == EROFS && is_mounted_read_only(directory)))
+        return false;
+    fail("%s: no leader answers; waiting", directory);
+    do
+        pause_ms(OUTAGE_POLL_MS);
+    while (is_outage_errno(mounted_sync(directory)));
+    return true;
+}
+
+static int remove_if_same(const char *path, const struct stat *status)
+{
+    struct stat named;
+    if (stat(path, &named) != 0)
+        return errno;
+    return !is_same_inode(&named, status) || remove(path) == 0 ? 0 : errno;
+}
+
+int outage_remove(const char *path, const struct stat *status)
+{
+    int error;
+    do
+        error = remove_if_same(path, status);
+    while (outage_wait(pathname_parent(path).text, error));
+    return error == ENOENT ? 0 : error;
+}
+
+uint32_t outage_silence_ms(const char *directory)
+{
+    char text[LEASE_TEXT_BYTES] = "";
+    struct lease lease;
+    if (getxattr(directory, LEASE_XATTR, text, sizeof text - 1) < 0)
+        return is_outage_errno(errno) ? SILENCE_UNKNOWN : 0;
+    if (!lease_parse(text, &lease))
+        return 0;
+    if (lease.remaining_ms == 0)
+        return SILENCE_UNKNOWN;
+    /* A lease ends an eighth of the timeout before the session can. */
+    const uint32_t full_ms = lease.timeout_ms - lease.timeout_ms / 8;
+    return lease.remaining_ms < full_ms ? full_ms - lease.remaining_ms : 0;
+}
+
+static bool is_in_outage(const char *directory)
+{
+    const uint32_t silence_ms = outage_silence_ms(directory);
+    if (silence_ms != SILENCE_UNKNOWN)
+        return silence_ms >= OUTAGE_SILENCE_MS;
+    /* A process that has no lease although a leader answers is only fenced. */
+    return is_outage_errno(mounted_sync(directory)) || outage_silence_ms(directory) != SILENCE_UNKNOWN;
+}
+
+static void *monitor_outages(void *directory)
+{
+    for (;; pause_ms(OUTAGE_POLL_MS))
+        if (is_in_outage(directory))
+            last_outage_ms = clock_boot_ms();
+    return NULL;
+}
+
+bool outage_monitor_start(const char *directory)
+{
+    pthread_t thread;
+    return thread_start_unsignalled(&thread, monitor_outages, (void *)directory) && pthread_detach(thread) == 0;
+}
+
+uint64_t outage_last_ms(void)
+{
+    return last_outage_ms;
+}

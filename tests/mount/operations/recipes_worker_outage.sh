@@ -1,0 +1,69 @@
+#!/bin/bash
+# A queue's worker meets an outage at each of its steps, and goes on if its session does.
+# shellcheck disable=SC2016  # The inner shells expand these variables.
+# shellcheck source=tests/mount/operations/recipes.common
+. "$(dirname "$0")/recipes.common"
+cd "$WORK" || exit 1
+remount "$a" session_timeout=120s,op_timeout=3s
+remount "$b" session_timeout=8s,grace=10m
+remount "$c" session_timeout=8s
+declare -A workers
+
+# A job waits until the file QUEUE.go has its exit status.
+start_worker() { # MOUNT QUEUE
+    put "$2" 1 2
+    apart "$1" work-queue "@/$2" work sh -c 'cat; until [ -s "$0" ]; do sleep 0.2; done; exit "$(cat "$0")"' "$2.go" >"$2" 2>"$2.said" &
+    workers[$2]=$!
+    eventually test -s "$2" || fail "the worker of $2 does not start"
+}
+# The worker stops after the first such system call.
+start_stopped_worker() { # QUEUE CALL
+    put "$1" 1 2
+    setsid strace -o "$1.trace" -e "trace=/^$2" -e "inject=/^$2:signal=STOP:when=1" \
+        pactfs-recipes work-queue "$a/$1" work cat >"$1" 2>"$1.said" &
+    eventually grep -q 'stopped by SIGSTOP' "$1.trace" || fail "the worker of $1 does not stop"
+    workers[$1]=$(pgrep -P $!)
+}
+waits() { eventually grep -q 'no leader answers; waiting' "$1.said"; }
+has_done() { # QUEUE ITEMS
+    eventually nobody "$1/items" && eventually nobody "$1/claims" && kill "${workers[$1]}" && diff <(sort "$1" | xargs) - <<<"$2"
+}
+
+for outage in stopped frozen; do
+    echo "# the replica is $outage"
+    for step in success failure; do start_worker 0 $outage-$step; done
+    for step in flock mkdir unlink; do start_stopped_worker $outage-$step $step; done
+    if [[ $outage == stopped ]]; then
+        start_worker 1 doubt
+        start_worker 2 lost
+        stop_pactd
+    else
+        freeze "$PACTD_PID" # The replica gets the requests, and applies them after they have timed out.
+    fi
+    for step in flock mkdir unlink; do kill -CONT "${workers[$outage-$step]}"; done
+    echo 0 >$outage-success.go
+    echo 1 >$outage-failure.go
+    for step in success failure flock mkdir unlink; do check "a worker waits after its $step" waits $outage-$step; done
+    echo 0 >$outage-failure.go
+    if [[ $outage == stopped ]]; then
+        check "a session in doubt ends the job" eventually grep -q 'sh is ended' doubt.said
+        check "so does a lost session" eventually grep -q 'sh is ended' lost.said
+        eventually grep -qx 'state expired' "$c/.pact/session"
+        echo 0 >doubt.go
+        start_pactd
+        check "the worker goes on if the session has survived its doubt" has_done doubt '1 1 2'
+        check "the worker of the lost session ends" ends_with 1 "${workers[lost]}"
+        check "  and its items stay" holders lost/items 2
+    else
+        kill -CONT "$PACTD_PID"
+    fi
+    for step in success flock mkdir unlink; do check "after the $step, each item is done once" has_done $outage-$step '1 2'; done
+    check "after the failure, the item is repeated" has_done $outage-failure '1 1 2'
+    eventually sync "$b" "$c"
+done
+
+remount "$c" ro
+on 2 work-queue @/lost work cat 2>read-only.said &
+check "a read-only mount is no outage" ends_with 1 $!
+check "  and is named as the cause" grep -q 'Read-only' read-only.said
+finish
