@@ -46,7 +46,7 @@ static const char help[] =
     "\n"
     "Repair (each option takes effect only once):\n"
     "  --restore FILE         start a new ensemble from this file of `pactctl backup`\n"
-    "  --adopt                take over the data directory of another replica or of another list of members;\n"
+    "  --adopt                record a new address, or take over the data directory of another replica;\n"
     "                         writes that only the lost members acknowledged may be lost\n"
     "  --recover              continue as an ensemble of one member after the majority is permanently lost;\n"
     "                         writes that only the other members acknowledged are lost\n"

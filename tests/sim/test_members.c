@@ -255,7 +255,7 @@ static void founders_adopt_their_first_list(struct cluster *cluster)
     expect_list(cluster, "1 2 3");
 }
 
-static void lone_founder_adopts_its_first_list(struct cluster *cluster)
+static void lone_founder_cannot_adopt_its_first_list(struct cluster *cluster)
 {
     grow_one_to_three(cluster);
     operator_start(cluster, "1", "1", ADOPT);
@@ -264,8 +264,81 @@ static void lone_founder_adopts_its_first_list(struct cluster *cluster)
     operator_start(cluster, "1", "1", PLAIN);
     operator_stop(cluster, "2 3");
     operator_start(cluster, "1", "1", ADOPT);
+    expect_waiting(cluster, "1");
+    operator_start(cluster, "1", "1", ADOPT | RECOVER);
     expect_ensemble(cluster, "1", "kept");
     expect_list(cluster, "1");
+}
+
+static void minority_of_founders_adopts_no_other_ids(struct cluster *cluster)
+{
+    found(cluster, "1 2 3 4 5");
+    operator_cut(cluster, "1 2", true);
+    operator_start(cluster, "1", "1", ADOPT);
+    expect_ended(cluster, 1, ERR_INVALID);
+    operator_start(cluster, "1 2", "1 2 3", ADOPT);
+    expect_waiting(cluster, "1 2");
+    expect_ensemble(cluster, "3 4 5", "kept");
+}
+
+static void copy_under_a_new_id_needs_recover(struct cluster *cluster)
+{
+    any_three(cluster);
+    operator_copy(cluster, 3, 7);
+    operator_cut(cluster, "7", true);
+    operator_start(cluster, "7", "7", ADOPT);
+    expect_ensemble(cluster, "1 2", "kept");
+    operator_stop(cluster, "1 2");
+    operator_start(cluster, "7", "7", ADOPT | RECOVER);
+    expect_ensemble(cluster, "7", "kept");
+}
+
+static void replaced_member_gets_no_vote_by_adopt(struct cluster *cluster)
+{
+    any_three(cluster);
+    operator_stop(cluster, "3");
+    operator_start(cluster, "4", "1 2 3@4", PLAIN);
+    operator_change(cluster, MEMBER_REPLACE, "3@4");
+    operator_cut(cluster, "1 3", true);
+    operator_start(cluster, "1 3", "1 2 3", ADOPT);
+    expect_waiting(cluster, "1 3");
+    expect_ensemble(cluster, "2 4", "kept");
+}
+
+static void joining_member_gets_no_vote_by_adopt(struct cluster *cluster)
+{
+    grow_one_to_three(cluster);
+    add(cluster, "4", "1 2 3 4");
+    add(cluster, "5", "1 2 3 4 5");
+    remove_member(cluster, "4");
+    remove_member(cluster, "5");
+    operator_change(cluster, MEMBER_ADD, "4");
+    operator_change(cluster, MEMBER_ADD, "5");
+    operator_cut(cluster, "1 4 5", true);
+    operator_start(cluster, "1 4 5", "1 2 3 4 5", ADOPT);
+    expect_waiting(cluster, "1 4 5");
+}
+
+static void only_voter_may_take_other_ids(struct cluster *cluster)
+{
+    found(cluster, "1");
+    if (cluster->options.seed % 2 == 0) {
+        add(cluster, "5", "1 5");
+        remove_member(cluster, "5");
+    }
+    for (unsigned machine = 2; machine <= 4; machine++)
+        operator_copy(cluster, 1, machine);
+    operator_start(cluster, "2 3 4", "2 3 4", ADOPT);
+    expect_ensemble(cluster, "2 3 4", "kept");
+}
+
+static void one_founder_moves_alone(struct cluster *cluster)
+{
+    found(cluster, "1 2 3");
+    operator_copy(cluster, 3, 4);
+    operator_start(cluster, "4", "1 2 3@4", ADOPT);
+    expect_ensemble(cluster, "1 2 4", "kept");
+    expect_list(cluster, "1 2 3@4");
 }
 
 static void copies_are_adopted_once(struct cluster *cluster)
@@ -526,7 +599,13 @@ int main(int argc, char **argv)
                                        SCRIPT(all_addresses_change),
                                        SCRIPT(members_move_one_after_the_other),
                                        SCRIPT(founders_adopt_their_first_list),
-                                       SCRIPT(lone_founder_adopts_its_first_list),
+                                       SCRIPT(lone_founder_cannot_adopt_its_first_list),
+                                       SCRIPT(minority_of_founders_adopts_no_other_ids),
+                                       SCRIPT(copy_under_a_new_id_needs_recover),
+                                       SCRIPT(replaced_member_gets_no_vote_by_adopt),
+                                       SCRIPT(joining_member_gets_no_vote_by_adopt),
+                                       SCRIPT(only_voter_may_take_other_ids),
+                                       SCRIPT(one_founder_moves_alone),
                                        SCRIPT(copies_are_adopted_once),
                                        SCRIPT(copy_with_an_old_list_overrides_nothing),
                                        SCRIPT(one_copy_and_the_survivor_are_a_majority),

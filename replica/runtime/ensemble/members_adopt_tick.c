@@ -1,4 +1,4 @@
-/* Ends an adoption (--adopt) that has taken effect, and warns of one that has not. */
+/* Ends an adoption (--adopt) that has taken effect, and warns of an --ensemble that has not. */
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
 #include "replica/runtime/loop/pipeline.h"
@@ -11,7 +11,7 @@ static void end_override(struct replica *replica)
 {
     if (state_zxid(replica->state) >> 32 != zab_epoch(replica->ensemble.zab) ||
         !zab_list_settled(replica->ensemble.zab) || pipeline_lags(replica) ||
-        (replica_leads(replica) && !adopt_is_logged(replica)))
+        (replica_leads(replica) && adopt_is_copy(replica)))
         return;
     replica->ensemble.roster->overrides = false;
     members_loaded(replica);
@@ -37,6 +37,55 @@ static void warn_of_own_address(struct replica *replica)
                listed->place.peer_port, listed->place.client_port);
 }
 
+/* warn_of_own_address covers this replica's own entry. */
+static bool has_other_addresses(const struct replica *replica, const struct membership *logged)
+{
+    for (size_t i = 0; i < logged->count; i++) {
+        const struct listed *given = membership_find(&replica->ensemble.roster->given, logged->list[i].id);
+        if (given && given->id != replica->id && !member_is_same_place(&given->place, &logged->list[i].place))
+            return true;
+    }
+    return false;
+}
+
+static void warn_of_ignored_list(struct replica *replica)
+{
+    struct roster *roster = replica->ensemble.roster;
+    struct membership logged;
+    uint64_t zxid;
+    if (roster->list_check == CHECK_NOTHING || pipeline_lags(replica) || !members_now(replica, &logged, &zxid))
+        return;
+    if (!adopt_keeps_voters(replica) ||
+        (roster->list_check == CHECK_ADDRESSES && has_other_addresses(replica, &logged)))
+        report(REPORT_WARN, "--ensemble differs from the recorded members, and is ignored. pactctl status shows the "
+                            "members; pactctl member and pactctl host move change them");
+    roster->list_check = CHECK_NOTHING;
+}
+
+/* While no member has a logged list, --ensemble counts by itself. */
+static bool is_adopted(const struct replica *replica)
+{
+    uint64_t zxid;
+    if (members_logged(replica, &zxid).len > 0)
+        return adopt_is_logged(replica);
+    return !pipeline_lags(replica) && replica->ensemble.roster->received_zxid == 0;
+}
+
+/* A whole list must not act at a later start, when it may be outdated. An address stays wanted until it is logged. */
+static void tend_adoption(struct replica *replica)
+{
+    struct roster *roster = replica->ensemble.roster;
+    if (is_adopted(replica)) {
+        roster->adoption = ADOPTS_NOTHING;
+        members_adopt_done(replica);
+    } else if (roster->adoption == ADOPTS_LIST && ++roster->served_ticks == DONE_TICKS) {
+        members_adopt_done(replica);
+        report(REPORT_WARN,
+               "--adopt: the members are not yet those of --ensemble. That needs a leader with --adopt, and "
+               "no running member outside the list (see pactctl member remove)");
+    }
+}
+
 void adopt_tick(struct replica *replica)
 {
     struct roster *roster = replica->ensemble.roster;
@@ -44,16 +93,10 @@ void adopt_tick(struct replica *replica)
         return;
     if (roster->overrides)
         end_override(replica);
-    if (!roster->adopts)
+    if (roster->adoption == ADOPTS_NOTHING) {
         warn_of_own_address(replica);
-    if (!roster->adopts || roster->overrides)
-        return;
-    roster->adopts = !adopt_is_logged(replica);
-    if (roster->adopts && ++roster->served_ticks != DONE_TICKS)
-        return;
-    members_adopt_done(replica);
-    if (roster->adopts)
-        report(REPORT_WARN,
-               "--adopt: the members are not yet those of --ensemble. That needs a leader with --adopt, and "
-               "no running member outside the list (see pactctl member remove)");
+        warn_of_ignored_list(replica);
+    } else if (!roster->overrides) {
+        tend_adoption(replica);
+    }
 }

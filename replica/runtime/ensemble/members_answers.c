@@ -1,6 +1,6 @@
 /* Collects what the peers answer. A greeting comes over a link. An introduction is the same message without a link
- * (proto/net/introduction.h), and may be an old one that was repeated. So an introduction can only cause a link or
- * hold a step back, and only a greeting can end this replica. */
+ * (proto/net/introduction.h), and may be an old one that was repeated. So an introduction can only cause a link,
+ * get the present members logged, or hold a step back, and only a greeting can end this replica. */
 #include <assert.h>
 #include <string.h>
 
@@ -84,6 +84,15 @@ static bool find_claim(const struct peer_hello *hello, struct member_place *plac
     return place->peer_port != 0;
 }
 
+static void hear_move(struct replica *replica, const struct peer_hello *hello)
+{
+    const struct listed *given = membership_find(&replica->ensemble.roster->given, hello->id);
+    struct member_place place;
+    if (hello->adopts && given && is_own(replica, hello->cluster) && find_claim(hello, &place) &&
+        !member_is_same_place(&place, &given->place))
+        replica->ensemble.roster->mover_ticks = FORGET_TICKS;
+}
+
 /* Returns whether this replica was founded alone and never grew, although the peer's ensemble lists it as a member.
  * That means that its disk was lost, or an old copy was put back, while no member could reach it. */
 static bool is_outgrown(const struct replica *replica, const struct peer_hello *hello)
@@ -123,6 +132,7 @@ void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len)
     caller->is_new = !is_named(hello->cluster) || members_replace(replica, hello->cluster);
     if (!other)
         hear_list(replica, hello);
+    hear_move(replica, hello);
     /* Over a link, one of two ensembles learns that the other has taken its place. */
     const bool rivals = is_outgrown(replica, hello) || recover_descends(state_cluster(replica->state), hello->cluster);
     caller->wants_link = (rivals || (!other && is_listed(replica, hello))) && find_claim(hello, &caller->place);
@@ -149,6 +159,7 @@ bool members_greeted(struct replica *replica, struct member *member, const struc
     }
     if (!is_other(replica, hello->cluster))
         hear_list(replica, hello);
+    hear_move(replica, hello);
     memcpy(member->said.cluster, hello->cluster, CLUSTER_ID_BYTES);
     member->said.list_zxid = hello->list_zxid;
     member->said.last_zxid = hello->last_zxid;
@@ -164,7 +175,7 @@ void members_greeting(const struct replica *replica, struct peer_hello *hello)
     hello->list = members_logged(replica, &hello->list_zxid);
     hello->leader = replica->serving ? zab_leader(replica->ensemble.zab) : 0;
     hello->last_zxid = store_last_zxid(replica->store);
-    hello->adopts = replica->ensemble.roster->adopts;
+    hello->adopts = replica->ensemble.roster->adoption != ADOPTS_NOTHING;
     hello->recovers = (replica->ensemble.roster->options & ASKS_RECOVER) != 0;
 }
 
@@ -221,6 +232,7 @@ void answers_tick(struct replica *replica)
         if (roster->callers[i].ticks > 0 && --roster->callers[i].ticks == 0)
             roster->callers[i].id = 0;
     roster->leader_ticks -= roster->leader_ticks > 0;
+    roster->mover_ticks -= roster->mover_ticks > 0;
     age_received(replica);
     if (zab_role(replica->ensemble.zab) != ZAB_LOOKING ||
         (!cluster_is_named(replica->state) && meets_ensemble(replica)))

@@ -73,14 +73,26 @@ static bool explain_founding(const struct replica *replica, char *to, size_t to_
 /* Returns true if --adopt or --recover has yet to act, so that other advice would mislead. */
 static bool explain_option(const struct replica *replica, char *to, size_t to_len)
 {
-    const uint32_t left_out = replica->ensemble.roster->options & ASKS_ADOPT ? adopt_left_out(replica) : 0;
+    const unsigned options = replica->ensemble.roster->options;
+    uint64_t zxid;
+    if (!(options & ASKS_ADOPT) || members_logged(replica, &zxid).len == 0)
+        return options & ASKS_RECOVER;
+    if (!adopt_keeps_majority(replica)) {
+        snprintf(to, to_len,
+                 "--adopt cannot change which members vote while nobody leads. Start the other members, and "
+                 "check --ensemble. If the majority is lost for good, use --recover");
+        return true;
+    }
+    if (!adopt_is_copy(replica))
+        return false;
+    const uint32_t left_out = adopt_left_out(replica);
     if (left_out != 0)
         snprintf(
             to, to_len,
             "--adopt waits: member %u runs, and the --ensemble of replica %u lacks it or has it at another address. "
             "Bring that list up to date, or stop member %u",
             left_out, replica->id, left_out);
-    return replica->ensemble.roster->options != 0;
+    return true;
 }
 
 /* Explains why there is no leader. Enough members may be present and still lack votes: one that lost its data has

@@ -54,13 +54,23 @@ static enum rule_disk disk_fact(const struct replica *replica)
 
 /* A replica without a vote has promised nothing to the founding members on its disk, so it accepts any list. A change
  * of members needs a majority of those members, so a replica can have missed one only if there were at least three. */
-static enum rule_list list_fact(const struct replica *replica)
+static enum rule_list founders_fact(const struct replica *replica)
 {
     const struct member_ids kept = store_member_ids(replica->store), *given = &replica->ensemble.roster->ids;
     if (kept.id == 0 || !store_epochs(replica->store).voter ||
         memcmp(kept.members, given->members, sizeof kept.members) == 0)
         return LIST_SAME;
+    if (kept.members[0] == kept.id && kept.members[1] == 0)
+        return LIST_ALONE;
     return kept.members[2] != 0 && given->members[1] != 0 ? LIST_LATER : LIST_OTHER;
+}
+
+static enum rule_list list_fact(const struct replica *replica)
+{
+    if (disk_fact(replica) != HAS_LIST)
+        return founders_fact(replica);
+    const bool asks = replica->ensemble.roster->options & ASKS_ADOPT; /* The list is not parsed at every tick. */
+    return asks && adopt_is_copy(replica) && adopt_keeps_majority(replica) ? LIST_COPY : LIST_SAME;
 }
 
 static enum rule_step next_step(struct replica *replica)
@@ -102,9 +112,9 @@ static int take_options(struct replica *replica, const struct replica_options *o
 {
     struct roster *roster = replica->ensemble.roster;
     struct start_notes notes = store_start_notes(replica->store);
-    if (!options->adopt)
+    if (!options->adopt || notes.adopted != members_adoption_of(replica))
         notes.adopted = 0;
-    else if (was_adopted_unnoted(replica, notes))
+    if (options->adopt && was_adopted_unnoted(replica, notes))
         notes.adopted = members_adoption_of(replica);
     if (notes.recovered > roster->recover_requests)
         notes.recovered = roster->recover_requests;
@@ -139,10 +149,13 @@ static int spend_idle_options(struct replica *replica)
                disk == HAS_NOTHING ? "the data directory is empty" : "this replica is the only one that votes");
         idle |= ASKS_RECOVER;
     }
-    if (disk != HAS_LIST || adopt_is_logged(replica) || (roster->options & ASKS_RECOVER))
+    /* A file that pactctl has written keeps the members of that day, so only its own entry says what is wanted. */
+    roster->adoption = replica->ensemble.saved || disk != HAS_LIST ? ADOPTS_ADDRESS : ADOPTS_LIST;
+    if (disk == HAS_NOTHING || adopt_is_logged(replica) || (roster->options & ASKS_RECOVER))
         idle |= roster->options & ASKS_ADOPT;
     const int code = members_spend(replica, idle);
-    roster->adopts = (roster->options & ASKS_ADOPT) != 0;
+    if (!(roster->options & ASKS_ADOPT))
+        roster->adoption = ADOPTS_NOTHING;
     return code;
 }
 
@@ -157,6 +170,17 @@ static void say_ids(char text[IDS_TEXT_BYTES], struct member_ids ids)
         len += (size_t)snprintf(text + len, IDS_TEXT_BYTES - len, "%s %u", i ? "," : "", ids.members[i]);
 }
 
+static const char *advise_on_disk(const struct replica *replica)
+{
+    const struct member_ids kept = store_member_ids(replica->store), given = replica->ensemble.roster->ids;
+    if (memcmp(given.members, kept.members, sizeof kept.members) == 0)
+        return "were the data directories exchanged? Each replica needs its own back";
+    if (kept.id != given.id || founders_fact(replica) == LIST_ALONE)
+        return "it may lack what the others acknowledged (--adopt takes it as it is)";
+    return "it may lack what the others acknowledged. Put all members into --ensemble; only --recover goes on without "
+           "them";
+}
+
 static int refuse_disk(const struct replica *replica, char *text, size_t text_len)
 {
     const struct member_ids kept = store_member_ids(replica->store), given = replica->ensemble.roster->ids;
@@ -168,9 +192,7 @@ static int refuse_disk(const struct replica *replica, char *text, size_t text_le
     say_ids(here, given);
     say_ids(there, kept);
     return error_say(ERR_INVALID, text, text_len, "it is the data of %s, and this is %s: %s", there, here,
-                     memcmp(given.members, kept.members, sizeof kept.members) == 0
-                         ? "were the data directories exchanged? Each replica needs its own back"
-                         : "it may lack what the others acknowledged (--adopt takes it as it is)");
+                     advise_on_disk(replica));
 }
 
 /* The lost members may have used later epochs, so the ensemble skips them as a restored one does. */
@@ -178,7 +200,10 @@ static int take_over(struct replica *replica)
 {
     struct start_notes notes = store_start_notes(replica->store);
     char here[IDS_TEXT_BYTES], there[IDS_TEXT_BYTES];
-    say_ids(here, replica->ensemble.roster->ids);
+    const bool may_change_voters = founders_fact(replica) & (LIST_SAME | LIST_ALONE);
+    struct member_ids ids = may_change_voters ? replica->ensemble.roster->ids : store_member_ids(replica->store);
+    ids.id = (uint8_t)replica->id;
+    say_ids(here, ids);
     say_ids(there, store_member_ids(replica->store));
     report(REPORT_WARN, "the data of %s is taken over by %s", there, here);
     notes.superseded = false;
@@ -186,7 +211,7 @@ static int take_over(struct replica *replica)
     if (code == ERR_OK)
         code = members_keep_notes(replica, notes);
     if (code == ERR_OK)
-        code = store_set_member_ids(replica->store, replica->ensemble.roster->ids);
+        code = store_set_member_ids(replica->store, ids);
     return code;
 }
 
@@ -197,7 +222,7 @@ static int keep_founders(struct replica *replica)
     const struct member_ids kept = store_member_ids(replica->store);
     if (disk_fact(replica) == HAS_LIST && kept.id != 0)
         return ERR_OK;
-    if (list_fact(replica) != LIST_SAME || memcmp(&kept, &replica->ensemble.roster->ids, sizeof kept) == 0)
+    if (founders_fact(replica) != LIST_SAME || memcmp(&kept, &replica->ensemble.roster->ids, sizeof kept) == 0)
         return ERR_OK;
     return store_set_member_ids(replica->store, replica->ensemble.roster->ids);
 }
@@ -218,6 +243,8 @@ int members_open(struct replica *replica, const struct replica_options *options,
         code = take_over(replica);
     if (code == ERR_OK && next_step(replica) == STEP_REFUSE)
         return refuse_disk(replica, text, text_len);
+    if (disk_fact(replica) == HAS_LIST && !replica->has_saved_members) /* A saved list shows an unchanged --ensemble. */
+        roster->list_check = roster->options & ASKS_ADOPT ? CHECK_IDS : CHECK_ADDRESSES;
     const struct member_ids before = store_member_ids(replica->store);
     if (code == ERR_OK)
         code = keep_founders(replica);
@@ -239,7 +266,7 @@ int members_open(struct replica *replica, const struct replica_options *options,
     if (roster->step == STEP_AWAIT && !(roster->options & ASKS_RECOVER))
         report(REPORT_WARN,
                "the data is of other members than --ensemble has: replica %u waits for a member that knows "
-               "of the change",
+               "of the change. If the majority is lost for good, see --recover",
                replica->id);
     return roster->step == STEP_FOUND ? found(replica, text, text_len) : ERR_OK;
 }
@@ -298,9 +325,6 @@ static int retire(struct replica *replica, char *text, size_t text_len)
 static int override(struct replica *replica, char *text, size_t text_len)
 {
     report(REPORT_WARN, "--adopt: nobody leads, so the members are now %s", replica->given_members);
-    const int code = adopt_keeps_ids(replica) ? ERR_OK : restore_skip_epochs(replica->store, replica->state);
-    if (code != ERR_OK)
-        return error_say(code, text, text_len, "--adopt failed: %s", store_error(replica->store));
     replica->ensemble.roster->options &= ~(unsigned)ASKS_ADOPT;
     replica->ensemble.roster->overrides = true;
     reset_links(replica);

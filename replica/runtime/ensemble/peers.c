@@ -75,7 +75,7 @@ static int check_hello(const struct replica *replica, const struct member *membe
         return error_say(
             ERR_INVALID, text, text_len,
             "the lists of members differ: the data of replica %u is of other members than %s, and replica %u "
-            "knows of no change (--adopt takes the data as it is)",
+            "knows of no change (only pactctl member and --recover change the voters)",
             replica->id, replica->given_members, hello->id);
     if (hello->id != member->id || !lists_agree(replica, hello))
         return error_say(ERR_INVALID, text, text_len,

@@ -19,7 +19,7 @@ void members_tick(struct replica *replica, uint64_t now_ms);
 bool members_may_found(const struct replica *replica);
 /* Returns whether this replica waits to replace that cluster by a backup, and so must not join that cluster. */
 bool members_replace(const struct replica *replica, const uint8_t *cluster);
-/* Returns whether votes are counted by --ensemble, and not by the logged list. */
+/* Returns whether votes are counted by adopt_overriding_list, and not by the logged list. */
 bool members_overridden(const struct replica *replica);
 /* Returns whether the replica may talk only to peers that have a logged list. */
 bool members_await_list(const struct replica *replica);

@@ -133,7 +133,7 @@ static void on_written(uv_work_t *work, int status)
  */
 static bool has_current_list(const struct replica *replica)
 {
-    return replica->serving && !pipeline_lags(replica) && !replica->ensemble.roster->adopts;
+    return replica->serving && !pipeline_lags(replica) && replica->ensemble.roster->adoption == ADOPTS_NOTHING;
 }
 
 void saved_members_tick(struct replica *replica, uint64_t now_ms)

@@ -1,6 +1,7 @@
-/* Implements --adopt for a disk that has a logged list. If the ensemble has a leader, the list of --ensemble is logged
- * like any other change. Without a leader, the replica overrides the logged list, so that a leader can be elected and
- * log the new list. */
+/* Implements --adopt. A leader logs new addresses, or a new list, like any other change. The members find each other
+ * at new addresses by themselves, so the election needs no exception for that. Only a copy of another member's data
+ * directory overrides the logged list, which would give that copy no vote. The ids that vote stay even then, because
+ * members that do not answer may have a leader. */
 #include <string.h>
 
 #include "replica/runtime/leader/members_internal.h"
@@ -13,34 +14,86 @@ static bool read_logged(const struct replica *replica, struct membership *member
     return membership_read(state_membership(replica->state, &zxid), members) == ERR_OK;
 }
 
+static bool has_place(struct membership *members, const struct listed *wanted)
+{
+    const struct listed *listed = membership_find(members, wanted->id);
+    return listed && member_is_same_place(&listed->place, &wanted->place);
+}
+
 bool adopt_is_logged(const struct replica *replica)
 {
     const struct membership *given = &replica->ensemble.roster->given;
+    const bool is_whole = replica->ensemble.roster->adoption == ADOPTS_LIST;
     struct membership logged;
-    if (!adopt_keeps_ids(replica) || !read_logged(replica, &logged))
+    if (!read_logged(replica, &logged) || (is_whole && logged.count != given->count))
         return false;
     for (size_t i = 0; i < given->count; i++)
-        if (!member_is_same_place(&logged.list[i].place, &given->list[i].place))
+        if ((is_whole || given->list[i].id == replica->id) && !has_place(&logged, &given->list[i]))
             return false;
-    return members_names(membership_find(&logged, replica->id), store_identity(replica->store));
+    const struct listed *self = membership_find(&logged, replica->id);
+    return self && members_names(self, store_identity(replica->store));
 }
 
-/* Observers stay observers, unless nobody else is left. */
-void adopt_overriding_list(const struct replica *replica, struct membership *members)
+bool adopt_is_copy(const struct replica *replica)
 {
     struct membership logged = {0};
-    size_t votes = 0;
+    bool is_named = false;
     read_logged(replica, &logged);
-    *members = replica->ensemble.roster->given;
-    for (size_t i = 0; i < members->count; i++) {
-        const struct listed *known = membership_find(&logged, members->list[i].id);
-        if ((known && known->vote == MEMBER_OBSERVES) || votes == LIMIT_REPLICAS)
-            members->list[i].vote = MEMBER_OBSERVES;
-        else
-            votes++;
+    for (size_t i = 0; i < logged.count; i++) {
+        if (!members_names(&logged.list[i], store_identity(replica->store)))
+            continue;
+        if (logged.list[i].id == replica->id)
+            return false;
+        is_named = true;
     }
-    for (size_t i = 0; votes == 0 && i < members->count && i < LIMIT_REPLICAS; i++)
-        members->list[i].vote = MEMBER_VOTES;
+    return is_named;
+}
+
+/* If --ensemble still has the only voter, that replica leads by itself, and can add the others. */
+static bool succeeds_only_voter(const struct replica *replica, const struct membership *logged)
+{
+    for (size_t i = 0; i < logged->count && membership_votes(logged) == 1; i++)
+        if (logged->list[i].vote == MEMBER_VOTES)
+            return members_names(&logged->list[i], store_identity(replica->store)) &&
+                   !membership_find(&replica->ensemble.roster->given, logged->list[i].id);
+    return false;
+}
+
+bool adopt_keeps_voters(const struct replica *replica)
+{
+    struct membership *given = &replica->ensemble.roster->given, logged = {0};
+    size_t common = 0;
+    read_logged(replica, &logged);
+    for (size_t i = 0; i < logged.count; i++) {
+        if (membership_find(given, logged.list[i].id))
+            common++;
+        else if (logged.list[i].vote == MEMBER_VOTES)
+            return false;
+    }
+    return common == given->count;
+}
+
+bool adopt_keeps_majority(const struct replica *replica)
+{
+    struct membership logged;
+    return read_logged(replica, &logged) && (adopt_keeps_voters(replica) || succeeds_only_voter(replica, &logged));
+}
+
+void adopt_overriding_list(const struct replica *replica, struct membership *members)
+{
+    struct membership *given = &replica->ensemble.roster->given;
+    if (!read_logged(replica, members) || succeeds_only_voter(replica, members)) {
+        *members = *given;
+        for (size_t i = LIMIT_REPLICAS; i < members->count; i++)
+            members->list[i].vote = MEMBER_OBSERVES;
+        return;
+    }
+    for (size_t i = 0; i < members->count; i++) {
+        struct listed *listed = &members->list[i];
+        const struct listed *moved = membership_find(given, listed->id);
+        *listed = (struct listed){
+            .id = listed->id, .vote = listed->vote, .place = (moved ? moved : listed)->place, .any = true};
+    }
 }
 
 uint32_t adopt_left_out(const struct replica *replica)
@@ -55,16 +108,6 @@ uint32_t adopt_left_out(const struct replica *replica)
             return member->id;
     }
     return 0;
-}
-
-bool adopt_keeps_ids(const struct replica *replica)
-{
-    const struct membership *given = &replica->ensemble.roster->given;
-    struct membership logged;
-    bool same = read_logged(replica, &logged) && logged.count == given->count;
-    for (size_t i = 0; same && i < given->count; i++)
-        same = logged.list[i].id == given->list[i].id;
-    return same;
 }
 
 /* --- the leader --- */
@@ -90,7 +133,7 @@ static const struct member_place *asked_place(struct replica *replica, const str
 {
     if (listed->id == replica->id) {
         const struct listed *self = membership_find(&replica->ensemble.roster->given, replica->id);
-        return self && (replica->ensemble.roster->adopts || alone) ? &self->place : NULL;
+        return self && (replica->ensemble.roster->adoption != ADOPTS_NOTHING || alone) ? &self->place : NULL;
     }
     const struct member *member = peers_find(replica, listed->id);
     const bool asks = member && member->greeted && member->said.adopts && members_names(listed, member->identity);
@@ -114,30 +157,37 @@ static bool log_moves(struct replica *replica, struct membership *members)
     return moved && members_log(replica, members) == ERR_OK;
 }
 
+/* Founders accept only a peer with their own --ensemble. One of them can move as soon as any list is logged. */
+static bool log_founders(struct replica *replica)
+{
+    struct membership members = replica->ensemble.roster->given;
+    members_name_all(replica, &members);
+    return replica->ensemble.roster->step == STEP_MEMBER && members_log(replica, &members) == ERR_OK;
+}
+
 bool adopt_lead(struct replica *replica)
 {
     struct membership members;
     if (!read_logged(replica, &members))
-        return false;
+        return replica->ensemble.roster->mover_ticks > 0 && log_founders(replica);
     if (replica->ensemble.roster->overrides) {
         adopt_overriding_list(replica, &members);
         members_name_all(replica, &members);
         return replica->leader.proposed_zxid == 0 && members_log(replica, &members) == ERR_OK;
     }
-    if (replica->ensemble.roster->adopts && !adopt_is_logged(replica) && adopt_left_out(replica) == 0 &&
-        log_given(replica, &members))
+    if (replica->ensemble.roster->adoption == ADOPTS_LIST && !adopt_is_logged(replica) &&
+        adopt_left_out(replica) == 0 && log_given(replica, &members))
         return true;
     return log_moves(replica, &members);
 }
 
 /* --- the end of an adoption --- */
 
+/* A member's wish for its own address undoes no request: the list no longer names a removed or replaced member. */
 void members_changed_by_request(struct replica *replica)
 {
-    if (replica->ensemble.roster->adopts && replica->serving && !replica->ensemble.roster->overrides) {
+    if (replica->ensemble.roster->adoption == ADOPTS_LIST && replica->serving && !replica->ensemble.roster->overrides) {
         members_adopt_done(replica);
-        replica->ensemble.roster->adopts = false;
+        replica->ensemble.roster->adoption = ADOPTS_NOTHING;
     }
-    for (size_t i = 0; i < replica->ensemble.member_count && replica_leads(replica); i++)
-        replica->ensemble.members[i]->said.adopts = false;
 }

@@ -26,6 +26,16 @@ struct caller {
     struct member_place place;
 };
 
+/* What --adopt has yet to get logged. */
+enum adoption {
+    ADOPTS_NOTHING,
+    ADOPTS_ADDRESS, /* this replica's own entry of --ensemble */
+    ADOPTS_LIST,    /* all of --ensemble, if this replica leads */
+};
+
+/* What to compare with the logged list once the replica serves, in order to warn that --ensemble is ignored. */
+enum list_check { CHECK_NOTHING, CHECK_IDS, CHECK_ADDRESSES };
+
 /* Times are counted in ticks, so that a stall of this process does not count as the peers' silence. */
 struct roster {
     struct membership given;  /* --ensemble; empty in an embedded replica */
@@ -35,10 +45,11 @@ struct roster {
     bool recover_stays;       /* --recover is in the configuration file */
     uint8_t recover_requests; /* how often --recover is given */
     bool founds;              /* STEP_FOUND was taken */
-    bool adopts;              /* The list or the address of --ensemble is still to be logged. */
-    bool overrides;           /* Votes are counted by --ensemble, and not by the logged list. */
-    uint32_t served_ticks;    /* since `adopts` */
-    uint64_t warned_zxid;     /* the list whose address of this replica was reported as wrong */
+    enum adoption adoption;
+    enum list_check list_check;
+    bool overrides;        /* Votes are counted by adopt_overriding_list. */
+    uint32_t served_ticks; /* since the adoption began */
+    uint64_t warned_zxid;  /* the list whose address of this replica was reported as wrong */
     struct restore restore;
     char *staged_backup;                /* the file to delete once this replica serves; owned; NULL: none */
     uint8_t replaced[CLUSTER_ID_BYTES]; /* the cluster that this backup replaces, or zeros */
@@ -48,6 +59,7 @@ struct roster {
     uint32_t quiet_ticks;  /* the time since the last sign of an ensemble that is worth waiting for */
     uint32_t leader_ticks; /* A peer has named a leader; this counts down. */
     uint32_t successor;    /* a member of the ensemble that has taken this one's place; 0: none is known */
+    uint32_t mover_ticks;  /* A member has asked for another address than --ensemble has; this counts down. */
     struct caller callers[LIMIT_ENSEMBLE];
     struct membership received; /* the newest list that a peer has sent */
     uint64_t received_zxid;     /* the entry that logged that list; 0: there is none */
@@ -70,10 +82,14 @@ void members_parse(struct bytes text, struct membership *members);
 
 /* --- members_adopt.c --- */
 
-/* Returns whether the logged list has the ids and addresses of --ensemble, and names this data directory. */
+/* Returns whether the logged list has what the adoption asks for, and names this data directory. */
 bool adopt_is_logged(const struct replica *replica);
-/* Returns whether the logged list has the ids of --ensemble. */
-bool adopt_keeps_ids(const struct replica *replica);
+/* Returns whether --ensemble has all logged voters, and only logged members. */
+bool adopt_keeps_voters(const struct replica *replica);
+/* Returns whether that is so, or this replica takes the place of the only voter. */
+bool adopt_keeps_majority(const struct replica *replica);
+/* Returns whether the logged list has this data directory, but only under another id. */
+bool adopt_is_copy(const struct replica *replica);
 /* Returns a connected member that --ensemble lacks, or has at another address than the member gives itself, or 0. Such
  * a list is more likely an old one than a new one. */
 uint32_t adopt_left_out(const struct replica *replica);

@@ -20,11 +20,11 @@ static const struct row {
     {HAS_DATA,                   ANY,        ASKS_RECOVER, PEERS_SILENT,             STEP_RECOVER},
     {HAS_FOUNDERS,               LIST_SAME,  ANY,          ANY,                      STEP_MEMBER},
     {HAS_FOUNDERS,               ANY,        ASKS_RECOVER, ANY,                      STEP_AWAIT},
-    {HAS_FOUNDERS,               ANY,        ASKS_ADOPT,   ANY,                      STEP_TAKE_OVER},
+    {HAS_FOUNDERS,               LIST_ALONE, ASKS_ADOPT,   ANY,                      STEP_TAKE_OVER},
     {HAS_FOUNDERS,               LIST_LATER, ANY,          ANY,                      STEP_AWAIT},
-    {HAS_FOUNDERS,               LIST_OTHER, ANY,          ANY,                      STEP_REFUSE},
+    {HAS_FOUNDERS,               ANY,        ANY,          ANY,                      STEP_REFUSE},
     {HAS_LIST,                   ANY,        ASKS_ADOPT,   PEERS_LEAD,               STEP_PROPOSE},
-    {HAS_LIST,                   ANY,        ASKS_ADOPT,   PEERS_SILENT,             STEP_OVERRIDE},
+    {HAS_LIST,                   LIST_COPY,  ASKS_ADOPT,   PEERS_SILENT,             STEP_OVERRIDE},
     {HAS_LIST,                   ANY,        ANY,          ANY,                      STEP_MEMBER},
     /* clang-format on */
 };

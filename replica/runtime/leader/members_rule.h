@@ -15,11 +15,13 @@ enum rule_disk {
     IS_SUPERSEDED = 16, /* The directory belongs to an ensemble that another ensemble has replaced. */
 };
 
-/* Compares the ids of --ensemble with those of the founders. */
+/* Compares the ids of --ensemble with those on the disk. */
 enum rule_list {
     LIST_SAME = 1,
     LIST_LATER = 2, /* The ids differ, and the others may have changed the members without this replica. */
     LIST_OTHER = 4, /* The ids differ, and a change of members cannot be the reason. */
+    LIST_ALONE = 8, /* The ids differ, and the directory was the only voter, so no other majority exists. */
+    LIST_COPY = 16, /* The logged list has this directory under another id, and adopt_keeps_majority holds. */
 };
 
 /* An option counts only until it has acted. --restore is no fact: it only says what STEP_FOUND begins with. */
@@ -52,9 +54,9 @@ enum rule_step {
     STEP_AWAIT,     /* It talks only to peers that have a logged list. */
     STEP_REFUSE,    /* It does not start. */
     STEP_RETIRE,    /* It marks the disk as superseded, and ends. */
-    STEP_TAKE_OVER, /* The disk is this replica's from now on, and the ids of --ensemble are the founders'. */
+    STEP_TAKE_OVER, /* The disk is this replica's from now on. Only a sole voter's disk gets the ids of --ensemble. */
     STEP_PROPOSE,   /* It asks the leader to log the list of --ensemble. */
-    STEP_OVERRIDE,  /* It counts votes by --ensemble until a leader has logged a list. */
+    STEP_OVERRIDE,  /* It accepts any data directory for each voter, until a leader has logged a list. */
     STEP_RECOVER,   /* It becomes a new ensemble of one, with its data. */
     STEP_DECLINE,   /* It does not recover. */
 };

@@ -40,13 +40,19 @@ ctl member remove 4 >/dev/null
 eventually same_digests
 again 3 "$first,$second,${third%:*}:7000"
 logs_quote replica-3.log 'If the replica has moved'
+again 3 "$first,$third"
+logs_quote replica-3.log 'differs from the recorded members'
 again 3 "$first,$third,5=127.0.0.5:7281:7181" --adopt
 logs_quote replica-3.log 'are not yet those'
 kill_replica 1
 kill_replica 2
 again 3 "$third" --adopt
-logs_quote replica-3.log 'adopt: nobody leads'
+logs_quote replica-3.log 'cannot change which members vote'
 kill_replica 3
+rm -r data-1 && cp -a data-3 data-1
+again 1 "$ENSEMBLE" --adopt
+logs_quote replica-1.log 'adopt: nobody leads'
+kill_replica 1
 rm -r data-?
 for id in 1 2 3; do again $id "$ENSEMBLE"; done
 { eventually ctl mkdir -p /x && eventually same_digests; } || fail "the second ensemble does not begin"
@@ -83,7 +89,10 @@ kill_replica 4
 ctl member remove 7
 logs_quote replica-7.log 'it can be stopped'
 for id in 1 5 6 7; do kill_replica $id; done
-again 3 "$third" --adopt
+kill_replica 3
+rm -r data-3 && cp -a data-1 data-3
+outdated=${ENSEMBLE/$second/${second%:*}:7000}
+again 3 "${outdated%,*}" --adopt
 logs_quote replica-3.log 'adopt waits'
 peer_address() { cut -d: -f1,2 <<<"${1#*=}"; }
 "$PACT_TESTS/garbling_member" "$(peer_address "$first")" "$(peer_address "$second")" &
