@@ -192,7 +192,7 @@ pact_library(pact_runtime_ensemble replica/runtime/ensemble pact_runtime_mounts)
 pact_library(pact_replica replica/runtime pact_runtime_ensemble)
 
 pact_library(pact_session fs/client/session pact_view)
-pact_library(pact_client_text fs/client/text pact_load pact_os PkgConfig::SODIUM)
+pact_library(pact_client_text fs/client/text pact_proto pact_load pact_os PkgConfig::SODIUM)
 pact_library(pact_txn fs/client/txn pact_zk_convert)
 pact_library(pact_diff fs/client/diff pact_view)
 pact_library(pact_probe fs/client/probe pact_net)

@@ -14,6 +14,17 @@ groups:
             The ensemble has no leader, or Prometheus cannot reach it. Run "pactctl status", and see FAILURES in
             pactfs-operations(7).
 
+      # Around an election, two scrapes can each find a leader, so the rule waits for the next scrapes.
+      - alert: PactfsTwoLeaders
+        expr: count by (job, cluster_id) (pactfs_replica_info and on (job, instance) pactfs_leads == 1) > 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} replicas of {{ $labels.job }} lead the same cluster."
+          description: >-
+            Each leader grants locks and accepts writes. Take a backup through each. Then stop the side with fewer
+            members, and empty its data directories. See FAILURES in pactfs-operations(7).
+
       - alert: PactfsSplitCluster
         expr: count by (job) (count by (job, cluster_id) (pactfs_replica_info{cluster_id!=""})) > 1
         for: 5m

@@ -87,6 +87,25 @@ tests:
         exp_samples:
           - {labels: '{alertname="PactfsSplitCluster"}', value: 1}
 
+  - name: Two leaders are seen around an election, and later for good
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_replica_info{job="pactfs",instance="a",id="1",cluster_id="aa"}', values: 1x10}
+      - {series: 'pactfs_replica_info{job="pactfs",instance="b",id="2",cluster_id="aa"}', values: 1x10}
+      - {series: 'pactfs_leads{job="pactfs",instance="a"}', values: 1 1 0 0 0 1x5}
+      - {series: 'pactfs_leads{job="pactfs",instance="b"}', values: 0 1x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="PactfsTwoLeaders",cluster_id="aa"}', value: 1}
+
   - name: One member lags for a moment, and another for a long time
     interval: 1m
     input_series:

@@ -21,11 +21,12 @@ const struct command commands[] = {
      GROUP_HOSTS, "--once --expires 1h"},
     {"invitations", command_invitations, "", "[withdraw ID]",
      "List the invitations that can still admit a host, or withdraw one.", GROUP_HOSTS, ""},
-    {"join", command_join, "", "[--no-start] [--name NAME] [--address ADDRESS] -",
+    {"join", command_join, "", "[--no-start] [--name NAME] [--address ADDRESS] [--replace ID] -",
      "Read an invitation from standard input, join its cluster and mount /mnt/pact.\n"
      "--no-start         only write the files, and print the commands that start the programs\n"
      "--name NAME        set the name under which the cluster knows this host\n"
-     "--address ADDRESS  set the address of a new member; by default it is detected",
+     "--address ADDRESS  set the address of a new member; by default it is detected\n"
+     "--replace ID       take the place of this dead member; old data of this host is set aside",
      GROUP_HOSTS, "- <invitation"},
     {"leave", command_leave, "", "[--delete-data] [--force]",
      "Take this host out of its cluster: remove its member, unmount, and revoke its key.\n"
@@ -39,8 +40,11 @@ const struct command commands[] = {
     {"hosts", command_hosts, "", "", "List the hosts with their roles, access, addresses, versions and locks.",
      GROUP_HOSTS, ""},
     {"host", command_host, "n",
+     "move ADDRESS | renumber OLD=NEW… | "
      "revoke (NAME | --self) | prune --unseen TIME [-n] | rekey [--name NAME] | retire-shared-key [--force | --old] "
      "[PRINCIPAL] | status | upgrade replica [--wait TIME] | upgrade mounts [--force] | restart-paths UNIT",
+     "move               give this host's member a new address, and restart the replica\n"
+     "renumber           replace the hosts OLD by NEW in this host's files, when all members move at once\n"
      "revoke             refuse a host's key, end its sessions and free its locks\n"
      "prune              revoke the hosts that have not used their key for TIME; with -n, only list them\n"
      "rekey              give this host a key of its own, or a new key for a new replica.key\n"
@@ -55,7 +59,10 @@ const struct command commands[] = {
      GROUP_HOSTS, "prune --unseen 30d -n"},
     {"status", command_status, "", "", "Show the epoch, and the members with their roles and zxids.", GROUP_CLUSTER,
      ""},
-    {"health", command_health, "", "", "Exit with status 0 if a leader is known and answers, and with 1 otherwise.",
+    {"health", command_health, "", "[--strict]",
+     "Exit with status 0 if a leader is known and answers, and with 1 otherwise.\n"
+     "Say how many voters may still fail, and name each member that needs attention.\n"
+     "--strict  also exit with status 1 if a member needs attention",
      GROUP_CLUSTER, ""},
     {"ls", command_ls, "R", "[-R] [PATH]",
      "List the children of a znode.\n"

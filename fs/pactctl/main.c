@@ -41,6 +41,8 @@ static const struct option options[] = {
     {"no-start", no_argument, NULL, OF_COMMANDS},
     {"address", required_argument, NULL, OF_COMMANDS},
     {"replica", no_argument, NULL, OF_COMMANDS},
+    {"replace", required_argument, NULL, OF_COMMANDS},
+    {"strict", no_argument, NULL, OF_COMMANDS},
     {"grant", no_argument, NULL, OF_COMMANDS},
     {"once", no_argument, NULL, OF_COMMANDS},
     {"expires", required_argument, NULL, OF_COMMANDS},

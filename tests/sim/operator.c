@@ -77,6 +77,17 @@ void operator_stop(struct cluster *cluster, const char *machines)
         server_crash(server, POWER_LOST);
 }
 
+void operator_start_with(struct cluster *cluster, unsigned machine, const struct server_command *command)
+{
+    struct server *server = cluster->servers[machine - 1];
+    server_crash(server, POWER_LOST);
+    server->process.wall_ns = YEARS_LATER_NS;
+    server->process.drift_ppm = 0;
+    server_set_command(server, command);
+    server_hold(server, true);
+    server_start(server);
+}
+
 /* The machines start in an order and with pauses that the seed chooses. */
 void operator_start(struct cluster *cluster, const char *machines, const char *list, unsigned options)
 {
@@ -98,11 +109,7 @@ void operator_start(struct cluster *cluster, const char *machines, const char *l
         assert(place);
         command.id = (uint32_t)(place - command.machines);
         cluster_pass(cluster, started ? pick(cluster, pause_ms) : 0);
-        server->process.wall_ns = YEARS_LATER_NS;
-        server->process.drift_ppm = 0;
-        server_set_command(server, &command);
-        server_hold(server, true);
-        server_start(server);
+        operator_start_with(cluster, server->index + 1, &command);
         started = true;
     }
 }
@@ -141,12 +148,17 @@ void operator_cut(struct cluster *cluster, const char *machines, bool cut)
 
 /* --- requests --- */
 
+static bool leads(const struct server *server)
+{
+    return server->life != 0 && replica_leads(server->replica) && !server->replica->leader.taking_over;
+}
+
 /* Waits for a leader. Returns NULL if the run has failed. */
 static struct server *await_leader(struct cluster *cluster)
 {
     for (unsigned waited = 0; waited < SETTLE_MS && !cluster->outcome->failed; waited += LOOK_MS) {
         for (struct server *server = NULL; next_machine(cluster, all, &server);)
-            if (server->life != 0 && replica_leads(server->replica) && !server->replica->leader.taking_over)
+            if (leads(server))
                 return server;
         cluster_pass(cluster, LOOK_MS);
     }
@@ -171,11 +183,24 @@ uint64_t operator_propose(struct cluster *cluster, const struct request *request
     return leader ? propose(leader, request, pause_ms) : 0;
 }
 
+static struct request creation_of(const char *name)
+{
+    return (struct request){.kind = OP_CREATE,
+                            .create = {.at = {.id = ROOT_ID, .path = bytes_of_text(name)}, .kind = KIND_FILE}};
+}
+
 uint64_t operator_write(struct cluster *cluster, const char *name)
 {
-    const struct request request = {.kind = OP_CREATE,
-                                    .create = {.at = {.id = ROOT_ID, .path = bytes_of_text(name)}, .kind = KIND_FILE}};
+    const struct request request = creation_of(name);
     return operator_propose(cluster, &request, COMMIT_MS);
+}
+
+void operator_write_at_each_leader(struct cluster *cluster)
+{
+    const struct request request = creation_of("probe");
+    for (struct server *server = NULL; next_machine(cluster, all, &server);)
+        if (leads(server))
+            propose(server, &request, LOOK_MS);
 }
 
 /* Opens a session that may do everything, and returns the leader's answer to its change. */
@@ -185,7 +210,7 @@ static int ask_change(struct server *leader, const struct request *asked, const 
     struct session_info session;
     memcpy(request.create_session.nonce, &leader->cluster->now_us, sizeof leader->cluster->now_us);
     propose(leader, &request, COMMIT_MS);
-    if (leader->life == 0 || !state_session_by_nonce(leader->replica->state, request.create_session.nonce, &session))
+    if (!leads(leader) || !state_session_by_nonce(leader->replica->state, request.create_session.nonce, &session))
         return ERR_NO_SESSION;
     if (cut)
         operator_cut(leader->cluster, cut, true);
@@ -199,21 +224,42 @@ static int ask_change(struct server *leader, const struct request *asked, const 
     return (int)request.set_members.code;
 }
 
-static void change_members(struct cluster *cluster, enum member_change change, const char *list, bool observes,
-                           const char *cut)
+static int ask_for_member(struct server *leader, enum member_change change, const char *list, bool observes,
+                          const char *cut)
 {
     uint8_t machines[SERVERS_MAX + 1];
     char place[32];
     const uint32_t id = (uint32_t)strtoul(list, NULL, 10);
     struct request request = {.kind = OP_SET_MEMBERS,
                               .set_members = {.change = change, .id = id, .observes = observes}};
-    struct server *leader = await_leader(cluster);
     read_list(list, machines);
     snprintf(place, sizeof place, SERVER_HOST ":%d:%d", machines[id], CLIENT_PORTS + machines[id]);
     if (change != MEMBER_REMOVE)
         request.set_members.place = bytes_of_text(place);
+    return ask_change(leader, &request, cut);
+}
+
+bool operator_try_change(struct cluster *cluster, enum member_change change, const char *list,
+                         struct membership *logged)
+{
+    uint64_t zxid;
+    for (struct server *server = NULL; next_machine(cluster, all, &server);) {
+        if (!leads(server) || ask_for_member(server, change, list, false, NULL) != ERR_OK)
+            continue;
+        cluster_pass(cluster, COMMIT_MS);
+        return leads(server) && zab_list_settled(server->replica->ensemble.zab) &&
+               members_now(server->replica, logged, &zxid);
+    }
+    return false;
+}
+
+static void change_members(struct cluster *cluster, enum member_change change, const char *list, bool observes,
+                           const char *cut)
+{
+    struct server *leader = await_leader(cluster);
     if (leader)
-        expect_that(cluster, ask_change(leader, &request, cut) == ERR_OK, "the members can be changed");
+        expect_that(cluster, ask_for_member(leader, change, list, observes, cut) == ERR_OK,
+                    "the members can be changed");
     cluster_pass(cluster, CHANGE_MS);
 }
 

@@ -7,6 +7,7 @@
 #define PACT_SIM_OPERATOR_H
 
 #include "replica/runtime/leader/members_rule.h"
+#include "replica/state/base/membership.h"
 #include "tests/sim/server.h"
 
 enum { SETTLE_MS = 12000 }; /* longer than all waits of a replica together */
@@ -16,6 +17,8 @@ enum { PLAIN = 0, ADOPT = 1, RECOVER = 2, RECOVER_IN_FILE = 4, RESTORE = 8, EARL
 
 /* Restarts each machine as the member that the list assigns to it. A replica that exits is not restarted. */
 void operator_start(struct cluster *cluster, const char *machines, const char *list, unsigned options);
+/* Restarts one machine with this command line. */
+void operator_start_with(struct cluster *cluster, unsigned machine, const struct server_command *command);
 void operator_stop(struct cluster *cluster, const char *machines);
 /* These stop the machines first. */
 void operator_wipe(struct cluster *cluster, const char *machines);
@@ -25,6 +28,10 @@ void operator_cut(struct cluster *cluster, const char *machines, bool cut);
 
 /* Has the leader add, replace or remove the one member of the list, and lets the change settle. */
 void operator_change(struct cluster *cluster, enum member_change change, const char *list);
+/* Asks for a change at once, and gets the list that the leader has soon after. Returns false if nobody leads, or if the
+ * change is refused or not committed. */
+bool operator_try_change(struct cluster *cluster, enum member_change change, const char *list,
+                         struct membership *logged);
 void operator_add_observer(struct cluster *cluster, const char *list);
 /* Cuts the member off at the moment at which the leader gets the request to add it. */
 void operator_add_as_it_is_cut(struct cluster *cluster, const char *list);
@@ -32,6 +39,8 @@ void operator_add_as_it_is_cut(struct cluster *cluster, const char *list);
 uint64_t operator_propose(struct cluster *cluster, const struct request *request, uint64_t pause_ms);
 /* Has the leader create the znode. Returns its zxid. */
 uint64_t operator_write(struct cluster *cluster, const char *name);
+/* Has each replica that takes itself for a leader propose a write. */
+void operator_write_at_each_leader(struct cluster *cluster);
 /* Writes the leader's state to the file that RESTORE names. operator_remove_backup deletes that file. */
 void operator_back_up(struct cluster *cluster);
 void operator_remove_backup(void);

@@ -132,7 +132,13 @@ struct timespec clock_wall(void)
     return (struct timespec){clock_wall_ns() / NS_PER_S, clock_wall_ns() % NS_PER_S};
 }
 
-/* Only threads that wait use these two, and a simulated process must not wait. */
+/* Only threads that wait use these three, and a simulated process must not wait. */
+struct timespec clock_at_ns(uint64_t ns)
+{
+    (void)ns;
+    abort();
+}
+
 struct timespec clock_at_ms(uint64_t ms)
 {
     (void)ms;

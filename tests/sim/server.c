@@ -166,6 +166,7 @@ static int open_replica(struct server *server)
         .id = server->id,
         .data = "data",
         .members = members,
+        .saved_members = command->saved_members,
         .adopt = command->adopt,
         .recover = command->recover,
         .recover_stays = command->recover_stays,

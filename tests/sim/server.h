@@ -16,8 +16,9 @@ struct server_command {
     uint32_t id;
     uint8_t machines[SERVERS_MAX + 1]; /* --ensemble: for each id, its machine from 1; 0: it is no member */
     bool adopt, recover, recover_stays;
-    const char *restore; /* borrowed */
-    bool only_knocks;    /* As an earlier release, it sends no introductions. */
+    const char *restore;       /* borrowed */
+    const char *saved_members; /* borrowed: a real file, as in replica_options; or NULL */
+    bool only_knocks;          /* As an earlier release, it sends no introductions. */
 };
 
 struct server *server_new(struct cluster *cluster, unsigned index); /* not running */

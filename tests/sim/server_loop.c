@@ -160,6 +160,11 @@ int uv_queue_work(uv_loop_t *loop, uv_work_t *req, uv_work_cb work_cb, uv_after_
 {
     struct server *server = server_running();
     (void)loop;
+    if (req->data && req->data == server->replica->ensemble.saved) { /* That file is not on the simulated disk. */
+        work_cb(req);
+        after_work_cb(req, 0);
+        return 0;
+    }
     const bool is_sync = req == &server->replica->log_sync.work;
     struct loop_work *work = is_sync ? &server->loop.sync : &server->loop.snapshot;
     assert(!work->request);

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "proto/health.h"
+
 void no_quorum_text(const struct message_status *status, char *to, size_t cap)
 {
     size_t voters = 0, reached = 0;
@@ -26,6 +28,12 @@ void no_quorum_text(const struct message_status *status, char *to, size_t cap)
                  votes ? "itself included, " : "", voters / 2 + 1);
     else
         snprintf(to, cap, "reaches %zu of %zu %s, but none of them leads", reached, voters, members);
+}
+
+void status_print_tolerance(FILE *to, const struct message_status *status)
+{
+    const uint32_t tolerance = status_failure_tolerance(status);
+    fprintf(to, "%" PRIu32 " %s may still fail", tolerance, tolerance == 1 ? "voter" : "voters");
 }
 
 static void print_member(FILE *to, const struct message_member *member, bool self)

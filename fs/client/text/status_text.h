@@ -10,6 +10,8 @@ enum { NO_QUORUM_BYTES = 256 };
 
 /* Writes why nothing can be changed, for a status without a leader. `cap` is the size of `to` in bytes. */
 void no_quorum_text(const struct message_status *status, char *to, size_t cap);
+/* Prints how many voters may still fail, without a newline. */
+void status_print_tolerance(FILE *to, const struct message_status *status);
 /* Prints the table of the status's members. */
 void status_print_members(FILE *to, const struct message_status *status);
 

@@ -41,6 +41,7 @@ static const struct {
     {NULL, "--key-out", "the name of a new file"},
     {NULL, "--metrics", "the name of a file"},
     {NULL, "--name", "the name of a host"},
+    {NULL, "--replace", "the id of a replica"},
     {NULL, "--retain", "a number of at least 1"},
     {NULL, "--servers", "HOST:CLIENTPORT[,…] or embedded:DIR"},
     {NULL, "--settle", "MIN or MIN:MAX, in ascending order and up to a day, such as 1s:10s"},

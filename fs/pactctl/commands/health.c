@@ -1,10 +1,13 @@
 /* health: reports by its exit status whether the ensemble has a working leader, for monitors and scripts. */
+#include <getopt.h>
 #include <stdio.h>
 
 #include "fs/client/text/status_text.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
+#include "proto/base/memory.h"
 #include "proto/codec.h"
+#include "proto/health.h"
 
 static size_t count_reachable(const struct message_status *status)
 {
@@ -24,47 +27,100 @@ static const struct message_member *find_leader(const struct message_status *sta
     return NULL;
 }
 
-static int tell_healthy(const struct tool *tool, const struct message_status *status)
+/* Returns whether writes can end. Otherwise `reason` says why not. */
+static bool accepts_writes(const struct message_status *status, char reason[NO_QUORUM_BYTES])
 {
-    size_t reachable = count_reachable(status);
-    if (tool->json)
-        json_print(json_pack("{s:b,s:I,s:I,s:I,s:I}", "healthy", true, "leader", (json_int_t)status->leader, "epoch",
-                             (json_int_t)status->epoch, "members", (json_int_t)status->member_count, "reachable",
-                             (json_int_t)reachable));
+    const struct message_member *leader = find_leader(status);
+    if (leader == NULL)
+        no_quorum_text(status, reason, NO_QUORUM_BYTES);
+    else if (leader->slow & MEMBER_STALLED)
+        snprintf(reason, NO_QUORUM_BYTES, "replica %u leads, but no write ends", leader->id);
     else
-        printf("healthy: replica %u leads, %zu of %zu members can be reached\n", status->leader, reachable,
-               status->member_count);
-    return EXIT_DONE;
+        return true;
+    return false;
 }
 
-static int tell_unhealthy(const struct tool *tool, const char *reason)
+/* Names the members that need attention in `line`, and returns them as an array, which the caller owns. */
+static json_t *list_problems(const struct message_status *status, FILE *line)
 {
-    if (!tool->json)
-        return fail("not healthy: %s", reason);
-    json_print(json_pack("{s:b,s:s}", "healthy", false, "reason", reason));
-    return EXIT_FAILED;
+    json_t *attention = json_array();
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct message_member *member = &status->members[i];
+        const char *problem = member_problem(member);
+        if (problem == NULL)
+            continue;
+        fprintf(line, "; replica %u at %.*s needs attention (%s)", member->id, (int)member->address.len,
+                (const char *)member->address.at, problem);
+        json_array_append_new(attention,
+                              json_pack("{s:I,s:o,s:s}", "id", (json_int_t)member->id, "address",
+                                        json_text(member->address.at, member->address.len), "problem", problem));
+    }
+    return attention;
+}
+
+/* Takes over `details`, the further fields of the JSON. */
+static int tell_health(const struct tool *tool, bool is_healthy, const char *line, json_t *details)
+{
+    if (tool->json) {
+        json_t *result =
+            json_pack("{s:b,s:o*}", "healthy", is_healthy, "reason", is_healthy ? NULL : json_text(line, strlen(line)));
+        json_object_update(result, details);
+        json_print(result);
+    } else if (is_healthy) {
+        printf("healthy: %s\n", line);
+    } else {
+        fail("not healthy: %s", line);
+    }
+    json_decref(details);
+    return is_healthy ? EXIT_DONE : EXIT_FAILED;
+}
+
+/* Begins `line` for an ensemble that accepts writes, and returns the same as JSON, which the caller owns. */
+static json_t *describe_ensemble(const struct message_status *status, FILE *line)
+{
+    const size_t reachable = count_reachable(status);
+    fprintf(line, "replica %u leads, %zu of %zu members can be reached; ", status->leader, reachable,
+            status->member_count);
+    status_print_tolerance(line, status);
+    return json_pack("{s:I,s:I,s:I,s:I}", "leader", (json_int_t)status->leader, "epoch", (json_int_t)status->epoch,
+                     "members", (json_int_t)status->member_count, "reachable", (json_int_t)reachable);
+}
+
+static int judge_status(const struct tool *tool, const struct message_status *status, bool is_strict)
+{
+    char reason[NO_QUORUM_BYTES] = "", *text = NULL;
+    size_t len;
+    FILE *line = mem_check(open_memstream(&text, &len));
+    const bool works = accepts_writes(status, reason);
+    fputs(reason, line);
+    json_t *details = works ? describe_ensemble(status, line) : json_object();
+    json_t *attention = list_problems(status, line);
+    fclose(line);
+    const bool is_healthy = works && !(is_strict && json_array_size(attention) > 0);
+    json_object_set_new(details, "failure_tolerance", json_integer(status_failure_tolerance(status)));
+    json_object_set_new(details, "attention", attention);
+    const int code = tell_health(tool, is_healthy, mem_check(text), details);
+    free(text);
+    return code;
 }
 
 int command_health(struct tool *tool, int count, char **words)
 {
+    static const struct option options[] = {{"strict", no_argument, NULL, 'S'}, {0}};
     char text[NO_QUORUM_BYTES] = "";
     struct message message;
-    if (count != 1)
-        return usage("%s takes nothing", words[0]);
+    bool is_strict = false;
+    for (int c; (c = option_next(count, words, "+", options)) != -1; is_strict = true)
+        if (c == '?')
+            return usage_if(option_refusal(words[0]));
+    if (count != optind)
+        return usage("health takes nothing but --strict");
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
-    bool answered = code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY;
-    const struct message_member *leader = answered ? find_leader(&message.status) : NULL;
-    if (leader && (leader->slow & MEMBER_STALLED)) {
-        snprintf(text, sizeof text, "replica %u leads, but no write ends", leader->id);
-        code = tell_unhealthy(tool, text);
-    } else if (leader) {
-        code = tell_healthy(tool, &message.status);
-    } else if (code == EXIT_DONE) {
-        if (answered)
-            no_quorum_text(&message.status, text, sizeof text);
-        code = tell_unhealthy(tool, text);
-    }
+    if (code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY)
+        code = judge_status(tool, &message.status, is_strict);
+    else if (code == EXIT_DONE)
+        code = tell_health(tool, false, text, json_object());
     arena_free(arena);
     return code;
 }

@@ -6,6 +6,7 @@
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/codec.h"
+#include "proto/health.h"
 
 static json_t *member_json(const struct message_member *member)
 {
@@ -28,7 +29,7 @@ static void print_json(const struct message_status *status)
     json_t *members = json_array();
     for (size_t i = 0; i < status->member_count; i++)
         json_array_append_new(members, member_json(&status->members[i]));
-    json_print(json_pack("{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b}", "leader",
+    json_print(json_pack("{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b,s:I}", "leader",
                          (json_int_t)status->leader, "epoch", (json_int_t)status->epoch, "members", members, "replica",
                          (json_int_t)status->replica, "cluster", cluster, "zxid", (json_int_t)status->zxid, "digest",
                          digest, "znodes", (json_int_t)status->nodes, "data_bytes", (json_int_t)status->data_bytes,
@@ -36,7 +37,8 @@ static void print_json(const struct message_status *status)
                          (json_int_t)status->log_bytes, "snapshot_zxid", (json_int_t)status->snapshot_zxid,
                          "state_version", (json_int_t)status->state_version, "uptime_ms", (json_int_t)status->uptime_ms,
                          "version", json_text(status->version.at, status->version.len), "notice",
-                         json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0));
+                         json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0,
+                         "failure_tolerance", (json_int_t)status_failure_tolerance(status)));
 }
 
 static void print_delays(const struct message_status *status)
@@ -61,6 +63,9 @@ static void print_text(const struct message_status *status)
         printf("leader    %u, epoch %u\n", status->leader, status->epoch);
     else
         printf("leader    none is known here, epoch %u\n", status->epoch);
+    fputs("tolerance ", stdout);
+    status_print_tolerance(stdout, status);
+    putchar('\n');
     printf("zxid      0x%llx, digest %016llx\n", (unsigned long long)status->zxid, (unsigned long long)status->digest);
     printf("tree      %llu znodes, %llu bytes of data\n", (unsigned long long)status->nodes,
            (unsigned long long)status->data_bytes);

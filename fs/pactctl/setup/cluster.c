@@ -5,6 +5,8 @@
 
 #include "proto/codec.h"
 
+enum { ANSWER_MS = 3000 };
+
 static void take_members(const struct message_status *status, struct cluster *cluster)
 {
     for (; cluster->count < status->member_count && cluster->count < LIMIT_ENSEMBLE; cluster->count++) {
@@ -13,6 +15,7 @@ static void take_members(const struct message_status *status, struct cluster *cl
         snprintf(address, SERVER_ADDRESS_BYTES, "%.*s", (int)member->address.len, (const char *)member->address.at);
         cluster->members[cluster->count].id = member->id;
         cluster->members[cluster->count].is_reachable = member->reachable;
+        cluster->members[cluster->count].votes = !member->without_vote;
         if (member->id == status->replica)
             memcpy(cluster->answered, address, SERVER_ADDRESS_BYTES);
     }
@@ -36,4 +39,38 @@ int cluster_ask(struct tool *tool, struct cluster *cluster, char *text, size_t t
     }
     arena_free(arena);
     return code;
+}
+
+const struct cluster_member *cluster_find(const struct cluster *cluster, uint32_t id)
+{
+    for (size_t i = 0; i < cluster->count; i++)
+        if (cluster->members[i].id == id)
+            return &cluster->members[i];
+    return NULL;
+}
+
+static enum replica_answer answer_of(const struct message_status *status)
+{
+    if (status->leader != 0)
+        return REPLICA_SERVING;
+    for (size_t i = 0; i < status->member_count; i++)
+        if (status->members[i].id != status->replica && status->members[i].reachable)
+            return REPLICA_LOOKING;
+    return REPLICA_ALONE;
+}
+
+enum replica_answer cluster_ask_replica(const struct tool *tool, const char *address, uint32_t id)
+{
+    char text[PATH_MAX];
+    struct buffer reply = {0};
+    struct message message;
+    struct arena *arena = arena_new();
+    enum replica_answer answer = REPLICA_SILENT;
+    if (client_status(address, &tool->keys, ANSWER_MS, &reply, text, sizeof text) == ERR_OK &&
+        decode_message((struct bytes){reply.at, reply.len}, arena, &message) == ERR_OK &&
+        message.kind == MESSAGE_STATUS_REPLY && message.status.replica == id)
+        answer = answer_of(&message.status);
+    arena_free(arena);
+    buffer_free(&reply);
+    return answer;
 }

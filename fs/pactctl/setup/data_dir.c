@@ -119,11 +119,24 @@ static bool try_lock(const struct data_dir *data)
     return flock(data->lock, LOCK_EX | LOCK_NB) == 0;
 }
 
+static int open_lock(const struct data_dir *data)
+{
+    return openat(data->fd, LOCK, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+}
+
+bool data_dir_is_in_use(const struct data_dir *data)
+{
+    struct data_dir probe = {.lock = data->fd >= 0 ? open_lock(data) : -1};
+    const bool is_in_use = probe.lock >= 0 && !try_lock(&probe);
+    data_dir_unlock(&probe);
+    return is_in_use;
+}
+
 int data_dir_lock(struct data_dir *data)
 {
     if (data->fd < 0)
         return EXIT_DONE;
-    data->lock = openat(data->fd, LOCK, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+    data->lock = open_lock(data);
     if (data->lock < 0) /* Without the file, no replica runs here. */
         return errno == ENOENT ? EXIT_DONE : fail_on(data, LOCK);
     if (try_lock(data))

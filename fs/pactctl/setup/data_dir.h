@@ -20,6 +20,8 @@ bool is_replica_file(const char *name);
 
 /* A missing directory is no error. Call data_dir_close even after a failure. */
 int data_dir_open(struct data_dir *data, const char *path);
+/* Returns whether a replica has locked the directory. */
+bool data_dir_is_in_use(const struct data_dir *data);
 /* Sends SIGTERM to a replica that uses the directory, waits for its exit, and keeps other replicas out. */
 int data_dir_lock(struct data_dir *data);
 /* Moves the replica's files to a new subdirectory former-TIME, if there are any. It also finishes a move that was

@@ -6,6 +6,7 @@
 #include "fs/job/runner.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/host_key.h"
+#include "fs/pactctl/setup/host_move.h"
 #include "fs/pactctl/setup/host_paths.h"
 #include "fs/pactctl/setup/host_revoke.h"
 #include "fs/pactctl/setup/host_status.h"
@@ -198,6 +199,10 @@ static bool has_only(const struct host_options *options, const char *letters)
 static int run_action(struct tool *tool, int count, char **words, const struct host_options *options)
 {
     const char *action = count > 0 && count <= 2 ? words[0] : "", *argument = count == 2 ? words[1] : NULL;
+    if (count > 1 && strcmp(words[0], "renumber") == 0 && has_only(options, ""))
+        return host_renumber(tool, (size_t)count - 1, words + 1);
+    if (strcmp(action, "move") == 0 && has_only(options, "") && argument != NULL)
+        return host_move(tool, argument);
     if (strcmp(action, "restart-paths") == 0 && has_only(options, "") && argument != NULL)
         return host_restart_paths(argument);
     if (strcmp(action, "status") == 0 && has_only(options, "") && argument == NULL)
@@ -216,8 +221,8 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
         return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
                                  has_option(options, 'o'));
-    return usage(
-        "host takes status, upgrade, revoke, prune, rekey, retire-shared-key or restart-paths; see pactctl help host");
+    return usage("host takes status, upgrade, move, renumber, revoke, prune, rekey, retire-shared-key or "
+                 "restart-paths; see pactctl help host");
 }
 
 int command_host(struct tool *tool, int count, char **words)

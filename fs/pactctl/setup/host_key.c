@@ -151,16 +151,22 @@ static void describe_machine(struct op_credential *op)
     free(id);
 }
 
-bool host_key_is_copied(const struct host_key *key, const char *name)
+bool host_key_is_foreign(const struct host_key *key)
 {
     const struct credential_origin *origin = &key->known.is.origin;
     struct op_credential here;
-    if (key->state != HOST_KEY_INSTALLED || origin->host_name == 0 || key->dir->files[FILE_REPLICA_KEY].old != NULL ||
-        (name != NULL && strcmp(name, key->known.is.name) == 0))
+    if (key->state != HOST_KEY_INSTALLED || origin->host_name == 0)
         return false;
     describe_machine(&here);
     return here.host_name != origin->host_name ||
            (origin->machine != 0 && here.machine != 0 && here.machine != origin->machine);
+}
+
+bool host_key_is_copied(const struct host_key *key, const char *name)
+{
+    if (!host_key_is_foreign(key))
+        return false;
+    return name != NULL ? strcmp(name, key->known.is.name) != 0 : key->dir->files[FILE_REPLICA_KEY].old == NULL;
 }
 
 int host_key_give_up_copy(struct host_key *key)

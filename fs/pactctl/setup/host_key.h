@@ -47,8 +47,10 @@ int host_key_use_up(const struct host_key *key, const struct link_keys *token);
 /* Gives a host with its own key a new secret if replica.key has changed. The state is HOST_KEY_NEW then. Returns an
  * exit code. */
 int host_key_renew(struct host_key *key);
-/* Returns whether mount.key was made on a machine with another host name or machine id. `name` is the name that the
- * user wants, or NULL. A member is never a copy, and neither is a host for which the user gives the key's own name. */
+/* Returns whether mount.key was made on a machine with another host name or machine id. */
+bool host_key_is_foreign(const struct host_key *key);
+/* Returns whether the host should give up such a key. `name` is the name that the user wants, or NULL. The key stays if
+ * that is the key's own name. A member also keeps the key if no name is given. */
 bool host_key_is_copied(const struct host_key *key, const char *name);
 /* Treats a copied key as a shared one, so that the host gets another. Returns an exit code. */
 int host_key_give_up_copy(struct host_key *key);

@@ -12,12 +12,13 @@
 
 enum { FIRST_ID = 1, LEADER_MS = 30000, RETRY_MS = 50 };
 
-/* Returns whether an earlier init with this address has written the files. */
+/* Returns whether an earlier init with this address has written the files. host move lists all members there. */
 static bool is_initialized(const struct host *host, const struct member_place *place)
 {
     const struct replica_config *replica = &host->replica;
-    return replica->id == FIRST_ID && replica->member_count == 1 && member_is_same_place(&replica->place, place) &&
-           host_has(host, FILE_REPLICA_KEY) && host_has(host, FILE_MOUNT_KEY) && host_has(host, FILE_SERVERS);
+    return replica->id == FIRST_ID && (replica->members.count == 1 || replica->is_from_setup) &&
+           member_is_same_place(&replica->place, place) && host_has(host, FILE_REPLICA_KEY) &&
+           host_has(host, FILE_MOUNT_KEY) && host_has(host, FILE_SERVERS);
 }
 
 static int check_unused(const struct host *host)

@@ -10,6 +10,7 @@
 #include "fs/job/runner.h"
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/setup/cluster.h"
+#include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/host.h"
 #include "fs/pactctl/setup/invitation.h"
 #include "fs/pactctl/setup/mounts.h"
@@ -26,6 +27,7 @@ struct join {
     struct link_keys mount_keys, replica_keys; /* replica_keys is present if the host is invited as a replica. */
     struct member_place place;                 /* from --address; the host is empty without that option */
     const char *name;                          /* from --name, or NULL */
+    uint32_t replaced;                         /* from --replace, or 0 */
     struct redemption redemption;              /* only for an invitation with a token */
     struct cluster cluster;
     struct membership members; /* the logged list, if the host is invited as a replica */
@@ -187,13 +189,73 @@ static int add_member(struct join *join, const struct cluster_member *former)
                 member_error_text(MEMBER_ADD, code));
 }
 
+static int check_replaceable(const struct join *join)
+{
+    const struct cluster_member *dead = cluster_find(&join->cluster, join->replaced);
+    const struct cluster_member *here = find_by_address(&join->cluster, &join->host.replica.place);
+    if (dead == NULL)
+        return fail("cannot replace replica %u: %s", join->replaced, member_error_text(MEMBER_REPLACE, ERR_NO_NODE));
+    if (dead->is_reachable)
+        return fail("replica %u still runs at %s; join without --replace, and then run pactctl leave there", dead->id,
+                    dead->address);
+    if (here != NULL && here != dead)
+        return fail("cannot replace replica %u: %s is the address of replica %u", dead->id, here->address, here->id);
+    return EXIT_DONE;
+}
+
+static int refuse_old_data(const struct join *join)
+{
+    const struct replica_config *replica = &join->host.replica;
+    const struct cluster_member *former = find_by_address(&join->cluster, &replica->place);
+    char id[sizeof "4294967295"] = "ID";
+    if (former != NULL)
+        snprintf(id, sizeof id, "%u", former->id);
+    return fail("%s already has the data of a replica; join does not overwrite it. To return as a member that pactctl "
+                "status lists, add --replace %s, which sets the data aside. Otherwise move the files away",
+                replica->data, id);
+}
+
+/* The cluster has a leader without this data, so the member can begin like one that has lost its disk. */
+static int set_old_data_aside(const struct replica_config *replica)
+{
+    struct data_dir data;
+    int code = data_dir_open(&data, replica->data);
+    if (code == EXIT_DONE && data_dir_is_in_use(&data))
+        code = fail("a replica still uses %s; stop it first", replica->data);
+    if (code == EXIT_DONE)
+        code = data_dir_lock(&data);
+    if (code == EXIT_DONE)
+        code = data_dir_set_aside(&data);
+    if (data.former != NULL)
+        fail("note: this host's former data is in %s", data.former);
+    data_dir_close(&data);
+    return code;
+}
+
+/* One change takes the dead member's vote and reserves its id. A failed join does not reverse that change. A founder
+ * that returns at its address is removed first, because only a real change gets the list logged. */
+static int replace_member(struct join *join)
+{
+    const struct replica_config *replica = &join->host.replica;
+    if (replica->has_data && set_old_data_aside(replica) != EXIT_DONE)
+        return EXIT_FAILED;
+    const bool is_founder = join->members.count == 0 && find_by_address(&join->cluster, &replica->place) != NULL;
+    const enum member_change change = is_founder ? MEMBER_REMOVE : MEMBER_REPLACE;
+    const int code = member_request(join->host.tool, change, join->replaced, is_founder ? NULL : &replica->place);
+    if (code != ERR_OK)
+        return fail("cannot replace replica %u: %s", join->replaced, member_error_text(change, code));
+    return add_member(join, cluster_find(&join->cluster, join->replaced));
+}
+
 static int choose_place(struct join *join)
 {
     struct replica_config *replica = &join->host.replica;
-    if (replica->has_data)
-        return fail("%s already has the data of a replica; join does not overwrite it", replica->data);
     replica->place = join->place;
     int code = *join->place.host != '\0' ? EXIT_DONE : place_towards(join->cluster.answered, &replica->place);
+    if (code == EXIT_DONE && join->replaced != 0)
+        code = check_replaceable(join);
+    else if (code == EXIT_DONE && replica->has_data)
+        code = refuse_old_data(join);
     if (code == EXIT_DONE)
         code = place_check(&replica->place, replica->listen);
     if (code == EXIT_DONE && address_is_loopback(place_client_address(&replica->place).text) &&
@@ -215,7 +277,7 @@ static int register_replica(struct join *join)
     const struct cluster_member *former = find_by_address(&join->cluster, &replica->place);
     if (former != NULL && former->is_reachable && membership_find(&before, former->id) != NULL)
         return fail("replica %u is already running at %s", former->id, former->address);
-    code = add_member(join, former);
+    code = join->replaced != 0 ? replace_member(join) : add_member(join, former);
     if (code == EXIT_DONE)
         code = member_list(join->host.tool, &join->members);
     if (code != EXIT_DONE)
@@ -223,7 +285,7 @@ static int register_replica(struct join *join)
     if (membership_find(&join->members, replica->id) == NULL) /* The ensemble has logged no list, so it is a founder. */
         return fail("the cluster already has replica %u at %s; run pactctl member remove %u first", replica->id,
                     place_client_address(&replica->place).text, replica->id);
-    join->has_added_member = membership_find(&before, replica->id) == NULL;
+    join->has_added_member = join->replaced == 0 && membership_find(&before, replica->id) == NULL;
     const size_t len = strlen(join->cluster.servers);
     if (former == NULL)
         snprintf(join->cluster.servers + len, sizeof join->cluster.servers - len, ",%s",
@@ -237,7 +299,10 @@ static int check_registered(struct join *join)
     const struct replica_config *replica = &join->host.replica;
     const struct cluster_member *known = find_by_address(&join->cluster, &replica->place);
     if (*join->place.host != '\0' && !member_is_same_place(&join->place, &replica->place))
-        return fail("this host is already replica %u, at %s", replica->id, place_text(&replica->place).text);
+        return fail("this host is already replica %u, at %s; pactctl host move changes the address", replica->id,
+                    place_text(&replica->place).text);
+    if (join->replaced != 0 && join->replaced != replica->id)
+        return fail("this host is already replica %u, so it cannot replace replica %u", replica->id, join->replaced);
     if (known == NULL || known->id != replica->id ||
         (join->members.count > 0 && membership_find(&join->members, replica->id) == NULL))
         return fail("replica %u is no longer a member; to join anew, stop it and delete %s and its data in %s",
@@ -328,6 +393,18 @@ static void undo(struct join *join)
     redeem_undo(&join->redemption);
 }
 
+static void warn_of_dead_voters(const struct join *join)
+{
+    for (size_t i = 0; i < join->cluster.count; i++) {
+        const struct cluster_member *member = &join->cluster.members[i];
+        if (member->votes && !member->is_reachable && member->id != join->host.replica.id)
+            fail(
+                "warning: replica %u at %s cannot be reached, but still counts as a voter; if it is gone for good, run "
+                "pactctl member remove %u",
+                member->id, member->address, member->id);
+    }
+}
+
 static void report(const struct join *join)
 {
     const struct host *host = &join->host;
@@ -339,6 +416,8 @@ static void report(const struct join *join)
                          is_pair ? " Add a third: two members stop if either fails." : "");
     host_report(host, summary, join->replica_keys.present);
     free(summary);
+    if (join->replica_keys.present)
+        warn_of_dead_voters(join);
 }
 
 static int run_join(struct join *join)
@@ -381,16 +460,19 @@ int command_join(struct tool *tool, int count, char **words)
     static const struct option options[] = {{"no-start", no_argument, NULL, 'n'},
                                             {"address", required_argument, NULL, 'a'},
                                             {"name", required_argument, NULL, 'N'},
+                                            {"replace", required_argument, NULL, 'r'},
                                             {0}};
     struct join join = {0};
     bool no_start = false;
+    int64_t id = 0;
     for (int c; (c = option_next(count, words, "+", options)) != -1; no_start |= c == 'n') {
-        if (c == '?')
+        if (c == '?' || (c == 'r' && (!parse_number(optarg, &id) || id < 1 || id > LIMIT_REPLICA_ID)))
             return usage_if(option_refusal(words[0]));
         if (c == 'a' && place_parse(optarg, &join.place) != EXIT_DONE)
             return EXIT_USAGE;
         join.name = c == 'N' ? optarg : join.name;
     }
+    join.replaced = (uint32_t)id;
     if (join.name != NULL && host_key_check_name(join.name) != EXIT_DONE)
         return EXIT_USAGE;
     if (count - optind != 1 || strcmp(words[optind], "-") != 0)
@@ -398,8 +480,9 @@ int command_join(struct tool *tool, int count, char **words)
     int code = read_invitation(&join);
     if (code != EXIT_DONE)
         return code;
-    if (*join.place.host != '\0' && !is_for_replica(&join))
-        return usage("join: --address needs an invitation from pactctl invite --replica");
+    if ((*join.place.host != '\0' || join.replaced != 0) && !is_for_replica(&join))
+        return usage("join: %s needs an invitation from pactctl invite --replica",
+                     join.replaced != 0 ? "--replace" : "--address");
     code = host_open(&join.host, tool, no_start);
     return host_close(&join.host, code == EXIT_DONE ? run_join(&join) : code);
 }

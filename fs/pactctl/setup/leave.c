@@ -11,6 +11,7 @@
 #include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/data_unit.h"
 #include "fs/pactctl/setup/host_key.h"
+#include "fs/pactctl/setup/member_site.h"
 #include "fs/pactctl/setup/mounts.h"
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/setup/setup.h"
@@ -19,12 +20,20 @@
 
 #define WITH_FORCE "; --force leaves all the same"
 
+/* Whose key and member the files of this host describe. */
+enum owner {
+    OWNER_UNDECIDED,
+    OWNER_THIS_HOST,
+    OWNER_OTHER_HOST, /* This host seems to be a clone, so the cluster is left as it is. */
+};
+
 struct leave {
     struct host host;
     struct data_dir data;
     bool force, deletes_data;
     bool is_cluster_down; /* The ensemble has not answered, so it is not asked again. */
     struct host_key key;
+    enum owner owner;
 };
 
 /* --- the ensemble --- */
@@ -64,9 +73,36 @@ static int check_replaced(const struct host *host)
                 host->replica.id, host->replica.id);
 }
 
-/* The leader refuses the removal unless a majority of the remaining members has the data and runs. */
-static int remove_listed(struct host *host, const struct cluster *cluster)
+/* A member that serves here is this host's, even if the host has another name now. A clone may resolve the member's
+ * name to itself, but then the cluster reaches a member while the clone's replica reaches nobody. */
+static enum owner find_member_owner(const struct leave *leave, const struct cluster *cluster)
 {
+    const struct host *host = &leave->host;
+    const enum member_site site = member_site_find(host, &leave->data);
+    struct host_key key;
+    const struct cluster_member *member = cluster_find(cluster, host->replica.id);
+    if (site == SITE_HERE)
+        return OWNER_THIS_HOST;
+    if (site == SITE_ELSEWHERE || site == SITE_UNCLAIMED ||
+        (site == SITE_ISOLATED && member != NULL && member->is_reachable))
+        return OWNER_OTHER_HOST;
+    if (host_key_find_own(&key, &host->dir, host->tool->address) != ERR_OK)
+        return OWNER_UNDECIDED;
+    return host_key_is_foreign(&key) ? OWNER_OTHER_HOST : OWNER_THIS_HOST;
+}
+
+static int keep_member(const struct replica_config *replica)
+{
+    fail("note: this host seems to be a clone, so replica %u at %s stays a member; if no other host runs that "
+         "replica, run pactctl member remove %u",
+         replica->id, place_client_address(&replica->place).text, replica->id);
+    return EXIT_DONE;
+}
+
+/* The leader refuses the removal unless a majority of the remaining members has the data and runs. */
+static int remove_listed(struct leave *leave, const struct cluster *cluster)
+{
+    struct host *host = &leave->host;
     const uint32_t id = host->replica.id;
     struct membership members;
     if (member_list(host->tool, &members) != EXIT_DONE)
@@ -75,6 +111,11 @@ static int remove_listed(struct host *host, const struct cluster *cluster)
         return member_await_settled(host->tool, id);
     if (!is_listed_here(&host->replica, cluster, &members))
         return check_replaced(host);
+    leave->owner = find_member_owner(leave, cluster);
+    if (leave->owner == OWNER_UNDECIDED)
+        return fail("cannot remove replica %u: the cluster does not say whose key this host has" WITH_FORCE, id);
+    if (leave->owner == OWNER_OTHER_HOST)
+        return keep_member(&host->replica);
     if (!has_other_voter(id, cluster, &members))
         return fail("replica %u is the last member, so the cluster would end with it" WITH_FORCE, id);
     const int code = member_request(host->tool, MEMBER_REMOVE, id, NULL);
@@ -101,12 +142,20 @@ static int leave_ensemble(struct leave *leave)
     snprintf(host->tool->address, sizeof host->tool->address, "%s", cluster.servers);
     code = connect_without_tree(host->tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE)
-        code = remove_listed(host, &cluster);
+        code = remove_listed(leave, &cluster);
     tool_close(host->tool);
     return code;
 }
 
 /* --- the host's own key --- */
+
+static void keep_key(struct host_key *key)
+{
+    fail("note: mount.key was made for the host %s, so the key stays valid; if this host is no clone but was "
+         "renamed, run pactctl host revoke %s on another host",
+         key->known.is.name, key->known.is.name);
+    key->state = HOST_KEY_NONE;
+}
 
 static int find_own_key(struct leave *leave)
 {
@@ -120,9 +169,10 @@ static int find_own_key(struct leave *leave)
         return EXIT_FAILED;
     const char *servers = tool->is_given ? tool->address : tool->servers;
     const int code = host_key_find_own(&leave->key, &leave->host.dir, servers);
-    if (code == ERR_OK && host_key_is_copied(&leave->key, NULL))
-        fail("warning: mount.key was made for the host %s; each machine with a copy of that key must join again",
-             leave->key.known.is.name);
+    if (code == ERR_OK && leave->owner == OWNER_UNDECIDED)
+        leave->owner = host_key_is_foreign(&leave->key) ? OWNER_OTHER_HOST : OWNER_THIS_HOST;
+    if (leave->owner == OWNER_OTHER_HOST && leave->key.state == HOST_KEY_INSTALLED)
+        keep_key(&leave->key);
     return code == ERR_OK ? EXIT_DONE : fail("cannot ask %s about this host: %s" WITH_FORCE, servers, error_text(code));
 }
 

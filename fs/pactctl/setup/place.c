@@ -43,11 +43,18 @@ static bool is_usable(const struct member_place *place)
 
 int place_parse(const char *text, struct member_place *place)
 {
+    *place = (struct member_place){.peer_port = DEFAULT_PEER_PORT, .client_port = DEFAULT_CLIENT_PORT};
+    return place_update(text, place);
+}
+
+int place_update(const char *text, struct member_place *place)
+{
+    const struct member_place before = *place;
     struct in6_addr ipv6;
     const bool is_bare_ipv6 = inet_pton(AF_INET6, text, &ipv6) == 1;
     char *copy = mem_text(text);
     if (is_bare_ipv6 || !member_place_read(copy, place)) {
-        *place = (struct member_place){.peer_port = DEFAULT_PEER_PORT, .client_port = DEFAULT_CLIENT_PORT};
+        *place = before;
         snprintf(place->host, sizeof place->host, is_bare_ipv6 ? "[%s]" : "%s", text);
     }
     free(copy);

@@ -14,6 +14,8 @@ struct place_text place_client_address(const struct member_place *place); /* HOS
 
 /* Parses HOST or HOST:PEERPORT:CLIENTPORT. Without ports, an IPv6 address needs no brackets. */
 int place_parse(const char *text, struct member_place *place);
+/* The same, but a HOST alone keeps the ports that *place has. */
+int place_update(const char *text, struct member_place *place);
 /* Takes the default ports, and the local address from which this host reaches `server`, a HOST:PORT. */
 int place_towards(const char *server, struct member_place *place);
 /* Checks that a replica could listen at the place. `listen` is pactd's option of that name, or empty. */

@@ -8,9 +8,12 @@
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
+#include "proto/net/port.h"
 #include "proto/os/config.h"
 
 #define LISTEN_ANYWHERE "listen = 0.0.0.0"
+#define SETUP_COMMENT   "\n" CONFIG_SETUP_MARK " The ensemble itself records later changes of its members.\n"
+#define SAVED_LIST      "\nmembers = "
 
 /* --- the data directory --- */
 
@@ -67,7 +70,7 @@ static int read_settings(const char *path, char *text, struct replica_config *co
     }
     config->is_configured |= id != NULL || ensemble != NULL;
     if (id != NULL && ensemble != NULL)
-        config->member_count = find_own_member(id, ensemble, &config->id, &config->place);
+        config->id = find_own_member(id, ensemble, &config->members, &config->place);
     return EXIT_DONE;
 }
 
@@ -78,6 +81,7 @@ int replica_config_read(const struct config_dir *dir, struct replica_config *con
     if (!dir->is_default) /* Several such directories on one host must not share their data. */
         snprintf(config->data, sizeof config->data, "%s/data", dir->path);
     char *text = mem_text(old != NULL ? old : "");
+    config->is_from_setup = strstr(text, CONFIG_SETUP_MARK) != NULL;
     const int code = read_settings(dir->files[FILE_PACTD_CONF].path, text, config);
     free(text);
     return code == EXIT_DONE ? inspect_data(config) : code;
@@ -100,6 +104,16 @@ static void print_path_setting(FILE *to, const char *name, const char *path)
     fprintf(to, "%s = %s%s%s\n", name, quote, path, quote);
 }
 
+static void print_ensemble(FILE *to, const struct membership *members)
+{
+    fputs("ensemble = ", to);
+    for (size_t i = 0; i < members->count; i++) {
+        const struct listed *member = &members->list[i];
+        fprintf(to, "%s%u=%s", i > 0 ? "," : "", member->id, place_text(&member->place).text);
+    }
+    fputc('\n', to);
+}
+
 int replica_config_stage(struct config_dir *dir, const struct replica_config *config, const struct membership *members)
 {
     const char *old = dir->files[FILE_PACTD_CONF].old;
@@ -109,13 +123,8 @@ int replica_config_stage(struct config_dir *dir, const struct replica_config *co
         return EXIT_FAILED;
     FILE *to = mem_check(open_memstream(&text, &len));
     fputs(old != NULL ? old : "# The replica of this host. pactd(8) describes each line.\nhistory = 24h\n", to);
-    fprintf(to, "\n" CONFIG_SETUP_MARK " The ensemble itself records later changes of its members.\n");
-    fprintf(to, "id = %u\nensemble = ", config->id);
-    for (size_t i = 0; i < members->count; i++) {
-        const struct listed *member = &members->list[i];
-        fprintf(to, "%s%u=%s", i > 0 ? "," : "", member->id, place_text(&member->place).text);
-    }
-    fputc('\n', to);
+    fprintf(to, SETUP_COMMENT "id = %u\n", config->id);
+    print_ensemble(to, members);
     print_path_setting(to, "key", dir->files[FILE_REPLICA_KEY].path);
     if (!config->sets_data)
         print_path_setting(to, "data", config->data);
@@ -127,14 +136,87 @@ int replica_config_stage(struct config_dir *dir, const struct replica_config *co
     return code;
 }
 
+/* Splits the line in place. Returns false if the line is no setting. */
+static bool cut_setting(char *line, char **name, char **value)
+{
+    size_t len = strlen(line);
+    return text_clean(line, &len) == NULL && config_cut(line, name, value) == NULL && *name != NULL;
+}
+
+/* --- moving --- */
+
+void replica_config_known_members(const struct config_dir *dir, const struct replica_config *config,
+                                  struct membership *members)
+{
+    char reason[PATH_MAX];
+    char *path = mem_format("%s" CONFIG_SAVED_MEMBERS, dir->files[FILE_PACTD_CONF].path);
+    char *saved = read_config_file(path, reason, sizeof reason);
+    const char *line = saved != NULL ? strstr(saved, SAVED_LIST) : NULL;
+    const char *list = line != NULL ? line + strlen(SAVED_LIST) : "";
+    if (membership_read((struct bytes){list, strcspn(list, "\n")}, members) != ERR_OK ||
+        !membership_put(members, &(struct listed){.id = config->id, .place = config->place}))
+        *members = config->members;
+    free(saved);
+    free(path);
+}
+
+/* Returns what follows the host in a setting that must move with the replica, or NULL. A port for monitoring or for
+ * ZooKeeper's clients that was on loopback must not become public. */
+static const char *after_old_host(const char *name, const char *value, const struct member_place *old)
+{
+    const size_t len = strlen(old->host);
+    if (strncmp(value, old->host, len) != 0 || (value[len] != '\0' && value[len] != ':'))
+        return NULL;
+    if (strcmp(name, "listen") == 0)
+        return value + len;
+    const bool is_port =
+        strcmp(name, "http") == 0 || strcmp(name, "zookeeper") == 0 || strcmp(name, "zookeeper-tls") == 0;
+    return is_port && !address_is_loopback(place_client_address(old).text) ? value + len : NULL;
+}
+
+static void print_moved_line(FILE *to, const char *line, const struct replica_config *config,
+                             struct membership *members)
+{
+    char *copy = mem_text(line), *name, *value;
+    const bool is_setting = cut_setting(copy, &name, &value);
+    const char *port = is_setting ? after_old_host(name, value, &config->place) : NULL;
+    if (port != NULL)
+        fprintf(to, "%s = %s%s\n", name, membership_find(members, config->id)->place.host, port);
+    else if (is_setting && strcmp(name, "ensemble") == 0)
+        print_ensemble(to, members);
+    else if (!is_setting || strcmp(name, "adopt") != 0)
+        fprintf(to, "%s\n", line);
+    free(copy);
+}
+
+/* The comment makes pactd adopt only its own address, so an outdated list can remove nobody. */
+char *replica_config_moved(const struct config_dir *dir, const struct replica_config *config,
+                           struct membership *members)
+{
+    char *old = mem_text(dir->files[FILE_PACTD_CONF].old), *text = NULL;
+    size_t len;
+    FILE *to = mem_check(open_memstream(&text, &len));
+    for (char *rest = old; rest != NULL && *rest != '\0';)
+        print_moved_line(to, strsep(&rest, "\n"), config, members);
+    if (!config->is_from_setup)
+        fputs(SETUP_COMMENT, to);
+    if (*config->listen == '\0' && place_is_aliased_to_loopback(&membership_find(members, config->id)->place))
+        fputs(LISTEN_ANYWHERE "\n", to);
+    fputs("adopt = yes\n", to);
+    fclose(to);
+    free(old);
+    return mem_check(text);
+}
+
+/* --- leaving --- */
+
 /* A repair of the former cluster must not act on the next one. */
 static bool is_about_member(const char *line)
 {
     static const char *const names[] = {"id", "ensemble", "key", "adopt", "recover", "restore"};
     char *copy = mem_text(line), *name, *value;
-    size_t len = strlen(copy);
     bool found = false;
-    if (text_clean(copy, &len) == NULL && config_cut(copy, &name, &value) == NULL && name != NULL)
+    if (cut_setting(copy, &name, &value))
         for (size_t i = 0; i < sizeof names / sizeof *names; i++)
             found |= strcmp(name, names[i]) == 0;
     free(copy);

@@ -11,7 +11,8 @@ struct replica_config {
     bool is_configured;             /* pactd.conf sets id, ensemble or key. */
     uint32_t id;                    /* 0 unless `ensemble` has an entry for this replica's id */
     struct member_place place;      /* that entry */
-    size_t member_count;            /* the entries in `ensemble` */
+    struct membership members;      /* the entries in `ensemble` */
+    bool is_from_setup;             /* pactd.conf has CONFIG_SETUP_MARK. */
     char listen[MEMBER_HOST_BYTES]; /* empty if it is not set */
     char data[PATH_MAX];            /* the data directory from pactd.conf, or else the default */
     bool sets_data;
@@ -24,6 +25,14 @@ int replica_config_read(const struct config_dir *dir, struct replica_config *con
 /* Stages pactd.conf: its old text, followed by the settings for config->id in this list of members. Returns an exit
  * code, as above. */
 int replica_config_stage(struct config_dir *dir, const struct replica_config *config, const struct membership *members);
+/* Gets the newest list that this host knows: the one that its replica has saved, or else `ensemble`. This host's own
+ * entry is always that of `ensemble`. config->id must not be 0. */
+void replica_config_known_members(const struct config_dir *dir, const struct replica_config *config,
+                                  struct membership *members);
+/* Returns pactd.conf with this list, which must have config->id, and with `adopt`. Settings that listen at the
+ * replica's old host follow it to the new one. The caller frees the text. */
+char *replica_config_moved(const struct config_dir *dir, const struct replica_config *config,
+                           struct membership *members);
 /* Stages the existing pactd.conf without the lines that make this host a member. The operator's other settings and the
  * data directory stay. Returns an exit code, as above. */
 int replica_config_stage_without_member(struct config_dir *dir);

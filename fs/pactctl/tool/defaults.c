@@ -61,18 +61,27 @@ bool read_unit_servers(const char *config_dir, char list[SERVERS_TEXT_BYTES])
            strncmp(list, FILE_PREFIX, strlen(FILE_PREFIX)) != 0;
 }
 
-size_t find_own_member(const char *id_text, char *ensemble, uint32_t *id, struct member_place *place)
+/* Returns 0 if the text is not the id of a replica. */
+static uint32_t parse_id(const char *text)
 {
-    int64_t own_id = 0, entry_id;
-    size_t count = 0;
-    *id = 0;
-    text_tighten(ensemble, ",=");
-    const bool is_id = parse_number(id_text, &own_id) && own_id <= LIMIT_REPLICA_ID;
-    for (char *entry; (entry = strsep(&ensemble, ",")) != NULL; count++)
-        if (parse_number(strsep(&entry, "="), &entry_id) && is_id && entry_id == own_id && entry != NULL &&
-            member_place_read(entry, place))
-            *id = (uint32_t)own_id;
-    return count;
+    int64_t id;
+    return parse_number(text, &id) && id > 0 && id <= LIMIT_REPLICA_ID ? (uint32_t)id : 0;
+}
+
+uint32_t find_own_member(const char *id_text, char *ensemble, struct membership *members, struct member_place *place)
+{
+    members->count = 0;
+    text_tighten(ensemble, ",=:");
+    for (char *entry; (entry = strsep(&ensemble, ",")) != NULL;) {
+        struct listed listed = {.id = parse_id(strsep(&entry, "="))};
+        if (listed.id != 0 && entry != NULL && member_place_read(entry, &listed.place))
+            membership_put(members, &listed);
+    }
+    const struct listed *own = membership_find(members, parse_id(id_text));
+    if (own == NULL)
+        return 0;
+    *place = own->place;
+    return own->id;
 }
 
 /* Finds the address of this host's replica, for a host that has no mount. A replica that listens elsewhere, as in a
@@ -80,12 +89,13 @@ size_t find_own_member(const char *id_text, char *ensemble, uint32_t *id, struct
 static bool read_own_replica(const char *config_dir, char address[SERVERS_TEXT_BYTES])
 {
     char id_text[16], ensemble[LIMIT_ENSEMBLE_BYTES];
+    struct membership members;
     struct member_place place;
     uint32_t id = 0;
     if (!read_setting(config_dir, "pactd.conf", "listen", ensemble, sizeof ensemble) &&
         read_setting(config_dir, "pactd.conf", "id", id_text, sizeof id_text) &&
         read_setting(config_dir, "pactd.conf", "ensemble", ensemble, sizeof ensemble))
-        find_own_member(id_text, ensemble, &id, &place);
+        id = find_own_member(id_text, ensemble, &members, &place);
     if (id != 0)
         snprintf(address, SERVERS_TEXT_BYTES, "%s:%u", place.host, place.client_port);
     return id != 0 && address_is_here(address);

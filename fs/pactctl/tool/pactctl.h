@@ -72,9 +72,10 @@ bool read_setting(const char *config_dir, const char *file, const char *wanted, 
 /* Reads PACTFS_SERVERS from the units' environment file, CONFIG_DIR/mount. Returns false if it is not set there. */
 bool read_unit_servers(const char *config_dir, char list[SERVERS_TEXT_BYTES]);
 struct member_place;
-/* Finds a replica's entry in the `ensemble` of its pactd.conf, which is modified. *id is 0 if there is no such entry.
- * Returns the number of entries. */
-size_t find_own_member(const char *id_text, char *ensemble, uint32_t *id, struct member_place *place);
+struct membership;
+/* Reads the `ensemble` of a pactd.conf, which is modified, and finds the replica's own entry. Returns the replica's id,
+ * or 0 if there is no such entry. */
+uint32_t find_own_member(const char *id_text, char *ensemble, struct membership *members, struct member_place *place);
 /* Writes a new list to the file `servers` if the tool's servers came from there. A failure is only a warning. */
 void tool_update_servers(const struct tool *tool, const char *list);
 /* Call it after ERR_BAD_KEY. Returns true if it has switched to a weaker key, with which the caller should try again.

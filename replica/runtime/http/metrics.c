@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "proto/health.h"
 #include "replica/runtime/http/usage.h"
 #include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/tree_room.h"
@@ -95,6 +96,8 @@ void metrics_print(const struct replica *replica, FILE *to)
     print_identity(replica, to);
     figures_gauge(to, "leads", "Whether this replica is the leader.", replica_leads(replica));
     figures_gauge(to, "serves", "Whether this replica leads or follows.", replica->serving && !replica->full);
+    figures_gauge(to, "failure_tolerance", "The voters that may still fail before writes stop.",
+                  status_failure_tolerance(status));
     figures_gauge(to, "stalled", "Whether no write ends at this replica, or a majority is far ahead.",
                   progress_trouble(&replica->progress) != NULL);
     figures_gauge(to, "disk_full", "Whether this replica's disk is full.",

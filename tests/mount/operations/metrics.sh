@@ -111,7 +111,10 @@ check "the member is unreachable before its start" reaches 0
 start_replica 2
 start_replica 3
 check "the member is reachable while it runs" eventually eval '[[ $(status /ready) == 200 ]] && reaches 1'
+tolerates() { [[ $(metric pactfs_failure_tolerance) == "$1" ]]; }
+check "one voter may fail" eventually tolerates 1
 kill_replica 2
+check "then no voter may fail" eventually tolerates 0
 check "the member is unreachable after its death" eventually reaches 0
 check "the released metric still has the role" eventually eval '[[ $(metric "pactfs_member_up{id=\"2\",role=\"unreachable\"}") == 0 ]]'
 finish

@@ -12,9 +12,13 @@ is_healthy() { ctl health; }
 
 start_ensemble 3
 eventually all_follow
+says() { grep -E -- "$1" <(ctl "${@:2}" 2>&1); }
+check "all members are well" eventually ctl health --strict
 first=$(leader)
-healthy 0 "healthy: replica $first leads, 3 of 3 members can be reached"
-check "as JSON" grep -qxE "\{\"healthy\":true,\"leader\":$first,\"epoch\":[0-9]+,\"members\":3,\"reachable\":3\}" <(ctl health --json)
+check "one voter may fail" eventually says "^healthy: replica $first leads, 3 of 3 members can be reached; 1 voter may still fail$" health
+check "as JSON" eventually says \
+    '^\{"healthy":true,"leader":'"$first"',"epoch":[0-9]+,"members":3,"reachable":3,"failure_tolerance":1,"attention":\[\]\}$' health --json
+check "status says so too" eventually says '^tolerance 1 voter may still fail$' status
 
 echo "# the leader stops answering, and another one leads"
 freeze "${REPLICA_PIDS[first]}"
@@ -25,9 +29,13 @@ eventually all_follow
 
 echo "# one is left"
 stop_replica 1
+check "with two, health names the third" eventually says '^healthy: .*; 0 voters may still fail; replica 1 at .* \(unreachable\)' health
+status_is 0 ctl health
+exits 1 "replica 1 at 127.0.0.1:${CLIENT_PORTS[1]} needs attention" ctl health --strict
+check "  as JSON" says '"healthy":false.*"failure_tolerance":0,"attention":\[\{"id":1,[^}]*"problem":"unreachable"' health --strict --json
 stop_replica 2
 check "not healthy" eventually not is_healthy
-healthy 1 "pactctl: not healthy: nothing can be changed through replica 3, which reaches 1 of 3 members, itself included, and 2 are needed"
+exits 1 "pactctl: not healthy: nothing can be changed through replica 3, which reaches 1 of 3 members, itself included, and 2 are needed" ctl health
 status_is 1 ctl health --json
 check "  as JSON" grep -q '^{"healthy":false,"reason":"nothing can be changed' "$WORK/out"
 

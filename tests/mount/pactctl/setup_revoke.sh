@@ -5,8 +5,6 @@
 installed jq curl || skip
 
 cd "$WORK" || exit 1
-# shellcheck disable=SC2016 # The inner shell expands the words.
-named() { unshare --uts sh -c 'hostname "$0" && exec "$@"' "$1" "$PACT_BIN/pactctl" --config-dir "$WORK/$1" "${@:2}"; }
 admit() { on 1 invite --once | named "$1" join - >/dev/null; }
 opens() { on 1 -k "$1" status >/dev/null 2>&1; }
 open_secrets() { find "$1" -name '*.key' | while read -r key; do ! opens "$key" || echo "$key"; done; }
@@ -91,7 +89,12 @@ on 4 init --no-start 127.0.0.4 >/dev/null && cp 1/{replica,mount}.key 4
 check "restore" on 4 restore "${kept[2]}"
 start 4
 check "the saved mount.key opens the restored cluster" eventually on 4 stat /web
-check "another host needs only the new address" on late -s 127.0.0.4:7181 stat /web
+check "the new host takes a name of its own" named 4 host rekey --name fourth
+check "the lost host is revoked" on 4 host revoke first
+check "the new host works on" on 4 stat /web
+check "another host gets the new address" on late host renumber 127.0.0.1=127.0.0.4
+check "  which is all that it needs" on late stat /web
+check "  and its list still follows the members" grep -q '^# pactfs rewrites' late/servers
 check "replica.key alone gives a new mount.key" on 4 -k 4/replica.key rekey --key-out rescue.key mount
 check "  which can invite a host" on 5 join - < <(on 4 -k rescue.key invite)
 stop 4
