@@ -62,7 +62,7 @@ static void let_drain(struct guard *guard, pid_t wrapper)
         if (runner_is_draining(runner))
             until_ms = last_ms;
         if (clock_boot_ms() >= number_min(until_ms, guard->orders->until_ms)) {
-            fail("warning: ending the processes that have outlived %s; -o of pactctl leaves them running",
+            fail("warning: ending the processes that have outlived %s; the option -o of a lock leaves them running",
                  guard->command[0]);
             return;
         }

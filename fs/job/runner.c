@@ -253,7 +253,7 @@ static bool apply_redirections(const struct redirections *to)
 {
     return (to->input == 0 || dup2(to->input, STDIN_FILENO) >= 0) &&
            (to->output == 0 || dup2(to->output, STDOUT_FILENO) >= 0) &&
-           (to->directory == NULL || chdir(to->directory) == 0);
+           (to->directory == NULL || chdir(to->directory) == 0) && (to->pwd == NULL || setenv("PWD", to->pwd, 1) == 0);
 }
 
 /* Executes the command in the child process. The child must not outlive its parent, whose lock it relies on. */

@@ -25,6 +25,7 @@ enum relay {
 struct redirections {
     int input, output;
     const char *directory;
+    const char *pwd; /* The variable PWD. Only a process without threads may set it. */
 };
 
 struct runner {

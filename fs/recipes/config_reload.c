@@ -19,7 +19,7 @@ int recipe_config_reload(char **words)
     observer_init(&observer, directory.text, file, SCAN_FILE);
     while (observer_wait(&observer, NO_LIMIT_MS) != OBSERVED_LOSS) {
         const bool exists = observer.scan.entries != NULL;
-        if (exists && !hook_run(&(struct hook){.command = words})) {
+        if (exists && !hook_run(&(struct hook){.command = words, .is_reload = true})) {
             fail("%s has failed", words[0]);
             observer_repeat(&observer);
         }

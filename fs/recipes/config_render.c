@@ -7,19 +7,24 @@
 
 #include "fs/recipes/base/hook.h"
 #include "fs/recipes/follow/observer.h"
+#include "fs/recipes/follow/source.h"
 #include "fs/recipes/local/generated.h"
 #include "fs/recipes/local/template.h"
 #include "fs/recipes/recipes.h"
+#include "proto/base/limits.h"
+#include "proto/os/clock.h"
 
 enum { DEFAULT_SETTLE_MS = 1000, SETTLE_MAX_FACTOR = 4 };
 
 struct renderer {
-    const char *directory, *reload;
+    const char *directory, *reload, *template_path;
     uint64_t settle_ms;
     char **command;
     struct observer observer;
     struct generated file;
     struct template_input input;
+    struct source source;
+    uint64_t scan_ms; /* When a run that may be waiting for its input is next compared with the tree. */
 };
 
 static bool has_new_template(void *arg)
@@ -34,6 +39,29 @@ static void discard_result(void *arg)
     generated_discard(&renderer->file);
 }
 
+/* The observer cannot look during a run, because a look collects ended children. */
+static bool has_tree_changed(const struct observer *observer)
+{
+    struct scan scan;
+    const int error = scan_take(&scan, &observer->scan, observer->path, observer->extent, NULL);
+    scan_clear(&scan);
+    return error == 0 && scan.change == SCAN_CHANGED && !observer->scan.has_writer;
+}
+
+/* A command that waits for a pipe may need no input in the next state of the tree, as with `cat $(ls)`. */
+static bool is_run_outdated(void *arg)
+{
+    struct renderer *renderer = arg;
+    source_poll(&renderer->source);
+    if (renderer->input.state != TEMPLATE_ARRIVING)
+        return false;
+    if (clock_boot_ms() < renderer->scan_ms)
+        return template_update(&renderer->input);
+    const bool has_changed = has_tree_changed(&renderer->observer);
+    renderer->scan_ms = clock_boot_ms() + RECIPE_RETRY_MS;
+    return has_changed;
+}
+
 static bool run_template(struct renderer *renderer)
 {
     const int input = template_open(&renderer->input);
@@ -41,9 +69,11 @@ static bool run_template(struct renderer *renderer)
         fail_on("standard input", errno);
         return false;
     }
+    const struct pathname pwd = pathname_logical(renderer->directory);
+    renderer->scan_ms = clock_boot_ms() + RECIPE_RETRY_MS;
     const struct hook hook = {.command = renderer->command,
-                              .redirections = {input, renderer->file.draft, renderer->directory},
-                              .is_outdated = renderer->input.state == TEMPLATE_ARRIVING ? has_new_template : NULL,
+                              .redirections = {input, renderer->file.draft, renderer->directory, pwd.text},
+                              .is_outdated = is_run_outdated,
                               .clean_up = discard_result,
                               .arg = renderer};
     const bool has_succeeded = hook_run(&hook);
@@ -51,19 +81,35 @@ static bool run_template(struct renderer *renderer)
     return has_succeeded;
 }
 
+static bool keep_without_mount(const struct renderer *renderer, int error)
+{
+    fail("%s was not readable throughout: %s; %s stays", renderer->directory, strerror(error),
+         renderer->file.path.text);
+    return false;
+}
+
 /* Returns whether the file shows the observed state. */
 static bool render_file(struct renderer *renderer)
 {
     bool has_succeeded, is_installed = false;
     enum template_state state;
+    int error;
     do {
         state = renderer->input.state;
         if (state == TEMPLATE_BROKEN || !generated_begin(&renderer->file))
             return false;
+        error = source_begin(&renderer->source, &renderer->observer.scan);
+        if (error != 0)
+            return keep_without_mount(renderer, error);
         has_succeeded = run_template(renderer);
+        error = source_end(&renderer->source);
     } while (renderer->input.state != state);
+    if (has_succeeded)
+        template_note_success(&renderer->input);
     if (!observer_is_unchanged(&renderer->observer))
         fail("%s has changed meanwhile; trying again", renderer->directory);
+    else if (error != 0)
+        keep_without_mount(renderer, error);
     else if (!has_succeeded)
         fail("%s has failed; %s stays", renderer->command[0], renderer->file.path.text);
     else
@@ -80,7 +126,11 @@ static int keep_rendering(struct renderer *renderer)
     observer->settle_max_ms = SETTLE_MAX_FACTOR * renderer->settle_ms;
     observer->has_other_change = has_new_template;
     observer->arg = renderer;
-    template_init(&renderer->input);
+    renderer->source.directory = renderer->directory;
+    if (renderer->template_path != NULL)
+        template_init_from(&renderer->input, renderer->template_path);
+    else
+        template_init(&renderer->input);
     while (renderer->input.state != TEMPLATE_BROKEN) {
         const enum observation seen = observer_wait(observer, renderer->file.reload_ms);
         if (seen == OBSERVED_LOSS)
@@ -99,12 +149,14 @@ static bool take_render_options(char ***words, struct renderer *renderer)
 {
     bool is_right = true;
     for (const char *option; is_right && **words != NULL && ***words == '-';) {
-        if (!take_choice(words, "--check|--reload|--settle", &option))
+        if (!take_choice(words, "--check|--reload|--settle|--template", &option))
             return false;
         if (word_is(option, "--check"))
             is_right = take_word(words, "CHECK", &renderer->file.check);
         else if (word_is(option, "--reload"))
             is_right = take_word(words, "RELOAD", &renderer->reload);
+        else if (word_is(option, "--template"))
+            is_right = take_path(words, "TEMPLATE", &renderer->template_path);
         else
             is_right = take_seconds(words, "the value of --settle", &renderer->settle_ms);
     }

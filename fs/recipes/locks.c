@@ -8,39 +8,52 @@
 #include "fs/recipes/follow/line.h"
 #include "fs/recipes/recipes.h"
 
-static int run_in_turn(struct line *line, char **command)
+/* Takes "[-o] DIRECTORY". */
+static bool take_lock_directory(char ***words, struct line *line, struct job *job)
+{
+    job->guard.leaves_orphans = word_is(**words, "-o");
+    if (job->guard.leaves_orphans)
+        ++*words;
+    return take_path(words, "DIRECTORY", &line->directory);
+}
+
+static int run_in_turn(struct line *line, struct job *job, char **command)
 {
     if (!take_command(&command))
         return WRONG_ARGUMENTS;
+    job->guard.command = command;
     int code = line_wait(line);
     if (code == EXIT_DONE)
-        code = job_run_and_leave(&(struct job){.guard.command = command}, line->place.text);
+        code = job_run_and_leave(job, line->place.text);
     line_close(line);
     return code;
 }
 
 int recipe_queue_lock(char **words)
 {
+    struct job job = {0};
     struct line line = {.capacity = 1};
-    return take_path(&words, "DIRECTORY", &line.directory) ? run_in_turn(&line, words) : WRONG_ARGUMENTS;
+    return take_lock_directory(&words, &line, &job) ? run_in_turn(&line, &job, words) : WRONG_ARGUMENTS;
 }
 
 int recipe_shared_lock(char **words)
 {
+    struct job job = {0};
     struct line line = {.capacity = 1};
     const char *role;
-    if (!take_path(&words, "DIRECTORY", &line.directory) || !take_choice(&words, "read|write", &role))
+    if (!take_lock_directory(&words, &line, &job) || !take_choice(&words, "read|write", &role))
         return WRONG_ARGUMENTS;
     line.role = word_is(role, "read") ? LINE_READER : LINE_WRITER;
-    return run_in_turn(&line, words);
+    return run_in_turn(&line, &job, words);
 }
 
 int recipe_semaphore(char **words)
 {
+    struct job job = {0};
     struct line line = {0};
-    if (!take_path(&words, "DIRECTORY", &line.directory) || !take_count(&words, &line.capacity))
+    if (!take_lock_directory(&words, &line, &job) || !take_count(&words, &line.capacity))
         return WRONG_ARGUMENTS;
-    return run_in_turn(&line, words);
+    return run_in_turn(&line, &job, words);
 }
 
 static int print_first_candidate(const char *directory)
@@ -58,26 +71,29 @@ static int print_first_candidate(const char *directory)
     return EXIT_DONE;
 }
 
-static int run_as_leader(const struct line *line, char **command)
+static int run_as_leader(const struct line *line, struct job job)
 {
     char token[24];
     uint64_t zxid;
     if (mounted_number(line->place.text, "user.pact.czxid", &zxid) != 0)
         return fail_as_lost(line->directory);
     snprintf(token, sizeof token, "%" PRIu64, zxid);
-    return job_run_and_leave(&(struct job){.guard.command = command, .token = token}, line->place.text);
+    job.token = token;
+    return job_run_and_leave(&job, line->place.text);
 }
 
 int recipe_leader_election(char **words)
 {
+    struct job job = {0};
     struct line line = {.capacity = 1};
-    if (!take_path(&words, "DIRECTORY", &line.directory))
+    if (!take_lock_directory(&words, &line, &job))
         return WRONG_ARGUMENTS;
-    if (*words == NULL)
+    if (*words == NULL && !job.guard.leaves_orphans)
         return print_first_candidate(line.directory);
     if (!take_command(&words))
         return WRONG_ARGUMENTS;
-    const int code = line_wait(&line) == EXIT_DONE ? run_as_leader(&line, words) : EXIT_FAILED;
+    job.guard.command = words;
+    const int code = line_wait(&line) == EXIT_DONE ? run_as_leader(&line, job) : EXIT_FAILED;
     line_close(&line);
     return code;
 }

@@ -1,6 +1,8 @@
 /* The recipes and their help. install.cmake makes a link for each name in this table. */
 #include "fs/recipes/recipes.h"
 
+#define ORPHANS_HELP "  -o  does not end processes that outlive COMMAND, such as a daemon"
+
 const struct recipe recipes[] = {
     {
         .name = "barrier",
@@ -20,12 +22,14 @@ const struct recipe recipes[] = {
     {
         .name = "config-render",
         .run = recipe_config_render,
-        .arguments = "[--check CHECK] [--reload RELOAD] [--settle SECONDS] DIRECTORY FILE COMMAND [ARGUMENT...]",
+        .arguments = "[--template TEMPLATE] [--check CHECK] [--reload RELOAD] [--settle SECONDS] DIRECTORY FILE "
+                     "COMMAND [ARGUMENT...]",
         .description = "Keeps the local FILE equal to what COMMAND prints. COMMAND runs in DIRECTORY,\n"
                        "now and after each change below DIRECTORY. Each run gets the standard input.\n"
-                       "  --check CHECK     a shell command that must accept the new file, which is $1\n"
-                       "  --reload RELOAD   a shell command that runs after FILE has changed\n"
-                       "  --settle SECONDS  how long DIRECTORY must be quiet after a change (default 1)",
+                       "  --template TEMPLATE  a file that each run gets in place of that input (recommended)\n"
+                       "  --check CHECK        a shell command that must accept the new file, which is $1\n"
+                       "  --reload RELOAD      a shell command that runs after FILE has changed\n"
+                       "  --settle SECONDS     how long DIRECTORY must be quiet after a change (default 1)",
         .example = "--reload 'systemctl reload nginx' /mnt/pact/web site.conf cat nginx.conf",
     },
     {
@@ -55,9 +59,9 @@ const struct recipe recipes[] = {
     {
         .name = "leader-election",
         .run = recipe_leader_election,
-        .arguments = "DIRECTORY [COMMAND [ARGUMENT...]]",
+        .arguments = "[-o] DIRECTORY [COMMAND [ARGUMENT...]]",
         .description = "Runs COMMAND when this candidate leads. The variable TOKEN has a fencing token.\n"
-                       "Without COMMAND, prints the leader.",
+                       "Without COMMAND, prints the leader.\n" ORPHANS_HELP,
         .example = "/mnt/pact/leader scheduler.sh",
     },
     {
@@ -71,16 +75,16 @@ const struct recipe recipes[] = {
     {
         .name = "queue-lock",
         .run = recipe_queue_lock,
-        .arguments = "DIRECTORY COMMAND [ARGUMENT...]",
+        .arguments = "[-o] DIRECTORY COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND under a lock. The contenders of all hosts get the lock in the order\n"
-                       "of arrival. COMMAND is ended if the lock is lost.",
+                       "of arrival. COMMAND is ended if the lock is lost.\n" ORPHANS_HELP,
         .example = "/mnt/pact/locks/backup backup.sh",
     },
     {
         .name = "semaphore",
         .run = recipe_semaphore,
-        .arguments = "DIRECTORY COUNT COMMAND [ARGUMENT...]",
-        .description = "Runs COMMAND when fewer than COUNT other commands run, in the order of arrival.",
+        .arguments = "[-o] DIRECTORY COUNT COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND when fewer than COUNT other commands run, in the order of arrival.\n" ORPHANS_HELP,
         .example = "/mnt/pact/locks/downloads 3 fetch.sh",
     },
     {
@@ -108,8 +112,9 @@ const struct recipe recipes[] = {
     {
         .name = "shared-lock",
         .run = recipe_shared_lock,
-        .arguments = "DIRECTORY read|write COMMAND [ARGUMENT...]",
-        .description = "Runs COMMAND among other readers, or alone as a writer, in the order of arrival.",
+        .arguments = "[-o] DIRECTORY read|write COMMAND [ARGUMENT...]",
+        .description =
+            "Runs COMMAND among other readers, or alone as a writer, in the order of arrival.\n" ORPHANS_HELP,
         .example = "/mnt/pact/locks/catalogue read report.sh",
     },
     {

@@ -45,6 +45,20 @@ struct pathname pathname_resolve(const char *path)
     return pathname_join(directory.text, pathname_last(at.text).text);
 }
 
+struct pathname pathname_logical(const char *directory)
+{
+    char *start = *directory != '/' ? get_current_dir_name() : NULL, *rest;
+    struct pathname at = pathname_format("%s", start != NULL ? start : "/"), steps = pathname_format("%s", directory);
+    free(start);
+    for (const char *step = strtok_r(steps.text, "/", &rest); step != NULL; step = strtok_r(NULL, "/", &rest)) {
+        if (strcmp(step, "..") == 0)
+            at = pathname_parent(pathname_resolve(at.text).text);
+        else if (strcmp(step, ".") != 0)
+            at = pathname_join(at.text, step);
+    }
+    return at;
+}
+
 bool pathname_follow_link(struct pathname *path)
 {
     struct pathname target = {""};
@@ -64,10 +78,10 @@ struct bytes file_data_bytes(const struct file_data *data)
     return (struct bytes){data->at, data->len};
 }
 
-int file_data_read_once(struct file_data *data, int fd)
+static int append_piece(struct file_data *data, int fd, off_t offset)
 {
     char piece[64 * KIB];
-    const ssize_t len = read(fd, piece, sizeof piece);
+    const ssize_t len = offset < 0 ? read(fd, piece, sizeof piece) : pread(fd, piece, sizeof piece, offset);
     if (len < 0)
         return errno;
     data->at = mem_check(mem_reserve(data->at, &data->room, data->len + (size_t)len + 1, 1));
@@ -77,10 +91,21 @@ int file_data_read_once(struct file_data *data, int fd)
     return len == 0 ? ENODATA : 0;
 }
 
+int file_data_read_once(struct file_data *data, int fd)
+{
+    return append_piece(data, fd, -1);
+}
+
 int file_data_read(struct file_data *data, int fd, size_t limit)
 {
+    return file_data_read_at(data, fd, -1, limit);
+}
+
+int file_data_read_at(struct file_data *data, int fd, off_t offset, size_t limit)
+{
+    const size_t before = data->len;
     while (data->len <= limit) {
-        const int error = file_data_read_once(data, fd);
+        const int error = append_piece(data, fd, offset < 0 ? offset : offset + (off_t)(data->len - before));
         if (error != 0)
             return error == ENODATA ? 0 : error;
     }

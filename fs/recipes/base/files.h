@@ -20,6 +20,8 @@ struct pathname pathname_last(const char *path);
 bool pathname_follow_link(struct pathname *path);
 /* Returns the absolute path without symlinks. The file need not exist. */
 struct pathname pathname_resolve(const char *path);
+/* Returns the absolute path that a shell puts into PWD. Symlinks stay, unless ".." follows. */
+struct pathname pathname_logical(const char *directory);
 
 bool is_same_inode(const struct stat *a, const struct stat *b);
 
@@ -36,6 +38,8 @@ struct bytes file_data_bytes(const struct file_data *data);
 int file_data_read_once(struct file_data *data, int fd);
 /* Appends up to the end of the file. Returns EFBIG as soon as the data has more than `limit` bytes. */
 int file_data_read(struct file_data *data, int fd, size_t limit);
+/* Does the same from `offset`, and leaves the descriptor's own offset alone. -1 uses and moves that offset. */
+int file_data_read_at(struct file_data *data, int fd, off_t offset, size_t limit);
 int file_data_load(struct file_data *data, const char *path, size_t limit);
 int write_fully(int fd, struct bytes bytes);
 /* Creates the file with these further flags of open(2), and waits until the content is stored. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "fs/job/message.h"
+#include "fs/recipes/base/bash.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
 
@@ -18,10 +19,23 @@ int open_null(void)
     return fd >= 0 ? fd : memfd_create("null", MFD_CLOEXEC);
 }
 
+static void let_reload_finish(struct runner *runner)
+{
+    const uint64_t until_ms = clock_boot_ms() + STOP_GRACE_MS;
+    while (runner->child != 0 && clock_boot_ms() < until_ms)
+        runner_wait(runner, until_ms);
+    if (runner->child == 0)
+        return;
+    prctl(PR_SET_CHILD_SUBREAPER, 1); /* A process that ignores SIGTERM must be found after its parent has ended. */
+    runner_stop(runner);
+}
+
 _Noreturn static void end_by_signal(const struct hook *hook, struct runner *runner)
 {
     const int number = runner->signal;
-    if (hook->timeout_ms != 0)
+    if (hook->is_reload)
+        let_reload_finish(runner);
+    else if (hook->timeout_ms != 0)
         runner_stop(runner);
     if (hook->clean_up != NULL)
         hook->clean_up(hook->arg);
@@ -51,11 +65,17 @@ bool hook_run(const struct hook *hook)
     runner_begin(&runner);
     /* A daemon that a reload starts must not become a descendant that the runner may end. */
     prctl(PR_SET_CHILD_SUBREAPER, hook->timeout_ms != 0);
-    runner.kill_after_ms = 0;
+    if (hook->is_reload)
+        runner.relay = RELAY_TO_NONE;
+    else
+        runner.kill_after_ms = 0;
     runner.redirections = hook->redirections;
     if (runner.redirections.input == 0)
         runner.redirections.input = null;
-    const bool has_succeeded = runner_start(&runner, hook->command) == EXIT_DONE && await_hook(hook, &runner);
+    char **wrapped = bash_wrap(hook->command);
+    const int code = runner_start(&runner, wrapped != NULL ? wrapped : hook->command);
+    free(wrapped);
+    const bool has_succeeded = code == EXIT_DONE && await_hook(hook, &runner);
     if (runner.told_to_end)
         end_by_signal(hook, &runner);
     close(null);

@@ -9,6 +9,8 @@ struct hook {
     struct redirections redirections; /* The input is empty by default. */
     /* Unless it is 0, the command and its descendants are killed after this time, and when the recipe is ended. */
     uint64_t timeout_ms;
+    /* Half a reload can leave a service stopped. So a reload gets STOP_GRACE_MS to finish, in place of a signal. */
+    bool is_reload;
 
     /* These are optional, and get `arg`. */
     bool (*is_outdated)(void *arg); /* It is asked now and then. True stops the command. */
@@ -16,8 +18,7 @@ struct hook {
     void *arg;
 };
 
-/* Returns whether the command has succeeded. A signal that asks for the end reaches the command, and ends the recipe.
- */
+/* Returns whether the command has succeeded. A signal that asks for the end ends the command and the recipe. */
 bool hook_run(const struct hook *hook);
 /* Returns a new descriptor without content, also in a container without /dev. Returns -1 on failure. */
 int open_null(void);

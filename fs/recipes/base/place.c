@@ -14,16 +14,21 @@
 #include "proto/base/errors.h"
 #include "proto/os/draft_file.h"
 
+struct pathname random_uuid(void)
+{
+    uint16_t id[8];
+    if (getrandom(id, sizeof id, 0) != sizeof id)
+        exit(fail_on("getrandom", errno));
+    return pathname_format("%04x%04x-%04x-4%03x-%04x-%04x%04x%04x", id[0], id[1], id[2], id[3] & 0xfff,
+                           (id[4] & 0x3fff) | 0x8000, id[5], id[6], id[7]);
+}
+
 struct pathname unique_name(void)
 {
     char own[HOST_NAME_MAX + 1] = "";
-    uint16_t id[8];
     const char *host = getenv("HOSTNAME");
     gethostname(own, sizeof own - 1);
-    if (getrandom(id, sizeof id, 0) != sizeof id)
-        exit(fail_on("getrandom", errno));
-    return pathname_format("%s-%d-%04x%04x-%04x-4%03x-%04x-%04x%04x%04x", host != NULL ? host : own, getpid(), id[0],
-                           id[1], id[2], id[3] & 0xfff, (id[4] & 0x3fff) | 0x8000, id[5], id[6], id[7]);
+    return pathname_format("%s-%d-%s", host != NULL ? host : own, getpid(), random_uuid().text);
 }
 
 struct pathname owned_path(const char *directory, const char *name)

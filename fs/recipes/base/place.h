@@ -7,6 +7,7 @@
 
 enum { PLACE_DIGITS = 10 }; /* The length of a sequence number. */
 
+struct pathname random_uuid(void);
 /* Returns HOST-PID-UUID. Containers may have the first two parts in common. */
 struct pathname unique_name(void);
 /* Returns the path that creates a znode which ends with this process. */

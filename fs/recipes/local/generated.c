@@ -127,9 +127,9 @@ static bool is_installed_already(const struct generated *file)
 
 static bool check_draft(struct generated *file)
 {
-    struct pathname shown = pathname_format("%s%s", file->mirror.text, file->path.text);
+    struct pathname shown;
     char *const command[] = {_PATH_BSHELL, "-c", (char *)file->check, "check", shown.text, NULL};
-    const int error = mirror_create(file->mirror.text, file->path.text);
+    const int error = mirror_create(file->mirror.text, file->path.text, &shown);
     if (error != 0 || rename(file->draft_path.text, shown.text) != 0)
         return keep_after_error(file, file->mirror.text, error != 0 ? error : errno);
     if (!hook_run(&(struct hook){.command = command, .clean_up = discard_at_signal, .arg = file})) {
@@ -176,7 +176,7 @@ void generated_reload(struct generated *file)
 {
     if (clock_boot_ms() < file->reload_ms)
         return;
-    if (file->reload == NULL || hook_run(&(struct hook){.command = file->reload})) {
+    if (file->reload == NULL || hook_run(&(struct hook){.command = file->reload, .is_reload = true})) {
         clear_reload_mark(file);
         file->reload_ms = NO_LIMIT_MS;
         return;

@@ -5,17 +5,21 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "fs/recipes/base/files.h"
 #include "fs/recipes/base/name_set.h"
+#include "fs/recipes/base/place.h"
+
+/* Returns the open directory. Returns -1 and sets errno on failure. */
+static int make_mirror_directory(int above, const char *name, mode_t mode)
+{
+    return mkdirat(above, name, mode) == 0 ? openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+}
 
 /* Returns the open directory with a symlink for each neighbour of `path`. Returns -1 and sets errno on failure. */
 static int mirror_neighbours(int above, const char *name, const char *path, const char *root)
 {
     const struct pathname directory = pathname_parent(path);
     struct name_set names = {0};
-    if (mkdirat(above, name, 0755) != 0)
-        return -1;
-    const int fd = openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    const int fd = make_mirror_directory(above, name, 0755);
     if (fd < 0)
         return -1;
     int error = 0;
@@ -34,10 +38,11 @@ static int mirror_neighbours(int above, const char *name, const char *path, cons
     return -1;
 }
 
-int mirror_create(const char *root, const char *file)
+int mirror_create(const char *root, const char *file, struct pathname *shown)
 {
-    struct pathname name = pathname_format("%s", root);
-    int above = AT_FDCWD, error = 0;
+    struct pathname name = random_uuid();
+    *shown = pathname_format("%s/%s%s", root, name.text, file);
+    int above = make_mirror_directory(AT_FDCWD, root, 0711), error = above < 0 ? errno : 0;
     for (size_t len = 0; file[len] != '\0' && error == 0;) {
         len += 1 + strcspn(file + len + 1, "/");
         const struct pathname step = pathname_format("%.*s", (int)len, file);

@@ -42,6 +42,8 @@ COMMAND config-reload x
 --chek config-render --chek true . file true
 soon config-render --settle soon . file true
 CHECK config-render --check '' . file true
+TEMPLATE config-render --template '' . file true
+COMMAND leader-election -o x
 COMMAND cron-once x ''
 COUNT double-barrier x 0 true
 lst group-membership x lst

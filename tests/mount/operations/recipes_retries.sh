@@ -9,6 +9,7 @@ cd "$WORK" || exit 1
 cat >job.sh <<'END'
 read -r item
 echo "$item"
+until grep -qx "events_pending 0" "$1/../.pact/session"; do sleep 0.01; done
 rmdir "$1"/claims/*.pause 2>/dev/null
 case $item in
 bad*) exit 3 ;;

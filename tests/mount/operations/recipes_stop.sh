@@ -33,18 +33,25 @@ start_worker first "$polite" "${container[@]}"
 start barrier "${container[@]}" pactfs-recipes double-barrier "$a/barrier" 1 sh job.sh "$polite"
 start_worker deaf ''
 start_worker deposed 'echo signalled'
+mkdir "$a/web" && echo here >"$a/web/f"
+reload='echo started; until [ -e told ]; do sleep 0.2; done; sleep 2; echo finished'
+start reload "${container[@]}" pactfs-recipes config-reload "$a/web/f" sh -c "$reload"
+start render pactfs-recipes config-render --reload "$reload" "$a/web" rendered cat f
+start discovery pactfs-recipes service-discovery "$a/web" upstream sh -c "$reload"
+start hanging pactfs-recipes config-reload "$a/web/f" sh job.sh ''
 
 began=$SECONDS
-for name in plain deaf deposed; do kill "${pids[$name]}"; done
-for name in first barrier; do kill "$(pgrep -P "${pids[$name]}")"; done
+for name in plain deaf deposed render discovery hanging; do kill "${pids[$name]}"; done
+for name in first barrier reload; do kill "$(pgrep -P "${pids[$name]}")"; done
 kill -- "-${pids[group]}"
 kill -HUP "${pids[hangup]}"
+touch told
 
 eventually grep -q signalled deposed && rmdir "$a"/deposed/claims/*
 check "a job that loses its claim meanwhile is killed" ends_with 143 "${pids[deposed]}"
 timed check "  without the rest of its time" test $((SECONDS - began)) -le 5
 check "the claim stays while a job ends" holders deaf/claims 1
-for row in plain:143 group:143 hangup:129 first:143 barrier:143; do
+for row in hangup:129 {plain,group,first,barrier,reload,render,discovery}:143; do
     name=${row%:*}
     check "$name: the recipe ends by its signal" ends_with "${row#*:}" "${pids[$name]}"
     check "  after its one command has finished" holds "$name" $'started\nfinished'
@@ -56,5 +63,6 @@ for name in plain group hangup first deaf; do
     check "$name: both items stay" holders $name/items 2
     check "  and are free" nobody $name/claims
 done
+check "a reload that hangs is ended" ends_with 143 "${pids[hanging]}"
 check "no process of a command stays" not pgrep -r R,S,D -f job.sh
 finish
