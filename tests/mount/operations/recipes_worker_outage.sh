@@ -16,10 +16,10 @@ start_worker() { # MOUNT QUEUE
     workers[$2]=$!
     eventually test -s "$2" || fail "the worker of $2 does not start"
 }
-# The worker stops after the first such system call.
-start_stopped_worker() { # QUEUE CALL
+# The worker stops at the first such system call.
+start_stopped_worker() { # QUEUE CALL [OPTION-OF-STRACE...]
     put "$1" 1 2
-    setsid strace -o "$1.trace" -e "trace=/^$2" -e "inject=/^$2:signal=STOP:when=1" \
+    setsid strace -o "$1.trace" -e "trace=/^$2" -e "inject=/^$2:signal=STOP:when=1" "${@:3}" \
         pactfs-recipes work-queue "$a/$1" work cat >"$1" 2>"$1.said" &
     eventually grep -q 'stopped by SIGSTOP' "$1.trace" || fail "the worker of $1 does not stop"
     workers[$1]=$(pgrep -P $!)
@@ -33,6 +33,7 @@ for outage in stopped frozen; do
     echo "# the replica is $outage"
     for step in success failure; do start_worker 0 $outage-$step; done
     for step in flock mkdir unlink; do start_stopped_worker $outage-$step $step; done
+    start_stopped_worker $outage-fcntl fcntl -P "$a/$outage-fcntl/claims" # The next call makes the claim.
     if [[ $outage == stopped ]]; then
         start_worker 1 doubt
         start_worker 2 lost
@@ -40,10 +41,10 @@ for outage in stopped frozen; do
     else
         freeze "$PACTD_PID" # The replica gets the requests, and applies them after they have timed out.
     fi
-    for step in flock mkdir unlink; do kill -CONT "${workers[$outage-$step]}"; done
+    for step in flock fcntl mkdir unlink; do kill -CONT "${workers[$outage-$step]}"; done
     echo 0 >$outage-success.go
     echo 1 >$outage-failure.go
-    for step in success failure flock mkdir unlink; do check "a worker waits after its $step" waits $outage-$step; done
+    for step in success failure flock fcntl mkdir unlink; do check "a worker waits after its $step" waits $outage-$step; done
     echo 0 >$outage-failure.go
     if [[ $outage == stopped ]]; then
         check "a session in doubt ends the job" eventually grep -q 'sh is ended' doubt.said
@@ -57,7 +58,7 @@ for outage in stopped frozen; do
     else
         kill -CONT "$PACTD_PID"
     fi
-    for step in success flock mkdir unlink; do check "after the $step, each item is done once" has_done $outage-$step '1 2'; done
+    for step in success flock fcntl mkdir unlink; do check "after the $step, each item is done once" has_done $outage-$step '1 2'; done
     check "after the failure, the item is repeated" has_done $outage-failure '1 1 2'
     eventually sync "$b" "$c"
 done
