@@ -9,8 +9,9 @@
 /* The mode and ACL list of a deleted znode, kept to decide which clients may learn of the deletion. */
 struct lost_access {
     uint32_t mode;
-    bool open;        /* as NODE_OPEN */
-    struct blob *acl; /* counted; may be NULL */
+    bool open;              /* as NODE_OPEN */
+    struct blob *acl;       /* counted; may be NULL */
+    struct blob *acl_above; /* as find_acl_above, for a znode without a list; counted; may be NULL */
 };
 
 enum { OTHERS_READ = 04, OTHERS_WRITE = 02, OTHERS_SEARCH = 01, MODE_STICKY = 01000 };
@@ -131,10 +132,35 @@ static struct actor actor_of(const struct state *state, uint64_t id)
     return session == NULL ? (struct actor){0} : access_actor(state, session, session->info.principal);
 }
 
+/* Returns the nearest ACL list at or above a directory, or NULL if that list is open or is the root's. */
+static struct blob *find_acl_above(const struct node *directory)
+{
+    while (directory != NULL && node_acl(directory).len == 0)
+        directory = directory->parent;
+    if (directory == NULL || directory->parent == NULL || (directory->attr.flags & NODE_OPEN) != 0)
+        return NULL;
+    return directory->more->attr.acl;
+}
+
+static bool reads_below(const struct session *client, const struct blob *acl_above)
+{
+    return acl_above == NULL || acl_allows(acl_above, client->ids, ACL_READ);
+}
+
+/* No entry may depend on the list above, because a log that an earlier release wrote must give the same tree. */
+static bool may_look(const struct actor *actor, const struct node *name, unsigned perms)
+{
+    if (!access_authorize(actor, name, perms) || !access_authorize_name(actor, name))
+        return false;
+    if (!is_plain_client(actor) || node_acl(node_target(name)).len > 0)
+        return true;
+    return reads_below(actor->client, find_acl_above(name->parent));
+}
+
 bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms)
 {
     const struct actor actor = actor_of(state, session);
-    return access_authorize(&actor, name, perms) && access_authorize_name(&actor, name);
+    return may_look(&actor, name, perms);
 }
 
 bool access_allows_guest(const struct state *state, const struct node *name, uint64_t principal, struct bytes ids,
@@ -142,8 +168,7 @@ bool access_allows_guest(const struct state *state, const struct node *name, uin
 {
     const struct session guest = {.ids = ids_blob_new(ids)};
     const struct actor actor = access_actor(state, &guest, principal);
-    const bool allowed =
-        guest.ids != NULL && access_authorize(&actor, name, perms) && access_authorize_name(&actor, name);
+    const bool allowed = guest.ids != NULL && may_look(&actor, name, perms);
     blob_unref(guest.ids);
     return allowed;
 }
@@ -257,17 +282,21 @@ struct lost_access *access_lose(const struct node *name)
     access->mode = node->attr.mode;
     access->open = (node->attr.flags & NODE_OPEN) != 0;
     access->acl = blob_ref(node->more == NULL ? NULL : node->more->attr.acl);
+    if (access->acl == NULL && !access->open)
+        access->acl_above = blob_ref(find_acl_above(name->parent));
     return access;
 }
 
 void access_lost_free(struct lost_access *access)
 {
-    if (access != NULL)
-        blob_unref(access->acl);
+    if (access == NULL)
+        return;
+    blob_unref(access->acl);
+    blob_unref(access->acl_above);
     free(access);
 }
 
-/* If the parent directory was deleted too, its mode is unknown, so only the znode's own mode or ACL list is checked. */
+/* If the parent directory was deleted too, the modes above the znode are unknown, and are not checked. */
 bool change_allows(const struct state *state, const struct change *change, uint64_t session, unsigned perms)
 {
     const struct actor actor = actor_of(state, session);
@@ -280,7 +309,8 @@ bool change_allows(const struct state *state, const struct change *change, uint6
         return client == NULL || access != NULL;
     if (access->open || access->acl != NULL)
         return access->open || acl_allows(access->acl, client->ids, perms);
-    return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(&actor, parent);
+    return (perms_of_others(access->mode) & perms) != 0 && others_may_reach(&actor, parent) &&
+           reads_below(client, parent != NULL ? find_acl_above(parent) : access->acl_above);
 }
 
 bool access_may_take(const struct actor *actor, const struct node *name)

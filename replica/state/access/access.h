@@ -85,6 +85,9 @@ bool state_principal_key(const struct state *state, uint64_t key_name, uint64_t 
  * DELETE, if all directories above that have no list either let others pass (x). ADMIN, of these, has nobody but
  * `super`. The root has a list only so that clients can begin, so its x counts too (state version 12).
  *
+ * This is for reads and events, not for entries. For a znode without a list, the nearest list above the name must also
+ * let the client read, unless that list is the root's.
+ *
  * A file's rights are those of all its names together, but the session must reach the given name itself. */
 bool access_allows(const struct state *state, const struct node *name, uint64_t session, unsigned perms);
 /* Works like access_allows for a ZooKeeper client that has no session in the state. The ids have passed ids_check. */
