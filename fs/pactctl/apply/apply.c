@@ -11,6 +11,7 @@
 #include "fs/pactctl/apply/ignored.h"
 #include "fs/pactctl/apply/plan.h"
 #include "fs/pactctl/apply/undo.h"
+#include "fs/pactctl/apply/versions.h"
 #include "fs/pactctl/archive/losses.h"
 #include "fs/pactctl/archive/subtree.h"
 #include "fs/pactctl/tool/ask.h"
@@ -34,6 +35,7 @@ struct apply_job {
     struct plan_sending sending;
     char *path; /* "/" or "/a/b" */
     struct tar wanted;
+    uint64_t wanted_zxid; /* 0 unless the source is this cluster's history */
     struct subtree present;
     struct plan plan;
 };
@@ -98,6 +100,8 @@ static int read_wanted(struct apply_job *job)
     code = subtree_load(job->tool, &source);
     if (code == EXIT_DONE)
         code = subtree_as_tar(&source, &job->wanted);
+    if (source.state != NULL && job->backup == NULL)
+        job->wanted_zxid = state_zxid(source.state);
     state_free(source.state);
     return code;
 }
@@ -210,10 +214,14 @@ static int make_job_plan(struct apply_job *job)
                                      job->above.id != 0 ? &job->above : NULL};
     if (code == EXIT_DONE)
         code = plan_make(&sides, &job->plan);
-    if (code != EXIT_DONE || job->undo.count == 0)
-        return code;
-    code = undo_narrow(job->tool, &job->undo, &sides, &job->plan);
-    return code == EXIT_DONE ? connect_for_job(job) : code;
+    if (code == EXIT_DONE && job->undo.count > 0) {
+        code = undo_narrow(job->tool, &job->undo, &sides, &job->plan);
+        if (code == EXIT_DONE)
+            code = connect_for_job(job);
+    }
+    if (code == EXIT_DONE)
+        versions_raise(job->tool, &sides, job->wanted_zxid, &job->plan);
+    return code;
 }
 
 static int check_state_version(struct apply_job *job)

@@ -23,6 +23,10 @@ enum plan_part {
     PART_QUOTA = 64
 };
 
+struct plan_versions {
+    uint32_t data, attributes, children; /* version, aversion and cversion */
+};
+
 struct plan_item {
     enum plan_action action;
     char *path;                     /* from the root; owned */
@@ -30,6 +34,7 @@ struct plan_item {
     const struct tar_znode *wanted; /* the name that has the content; NULL for DELETE */
     unsigned parts;                 /* for CHANGE: the enum plan_part bits that differ */
     bool is_private;                /* Not every user may read its old or its new content. */
+    struct plan_versions versions;  /* the least that the znode must get, or zeros: see versions.h */
 };
 
 /* The items borrow from the two trees. Deletions come first, with each directory after its content. */
@@ -49,7 +54,7 @@ struct plan_sides {
     const struct node *top;   /* NULL if the path does not exist */
     const struct tar *wanted; /* after tar_place; empty if the path should not exist */
     bool deletes;             /* Names that are not wanted are deleted. */
-    bool is_quiet;            /* Ephemerals cause no warning. */
+    bool is_quiet;            /* Nothing causes a warning. */
     /* These two are for a local directory, and NULL otherwise. */
     const struct exclusions *exclusions;
     const struct node_stat *above; /* The directory in which a missing path is created. */

@@ -4,8 +4,10 @@
 #include "fs/pactctl/tool/explain.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "proto/os/clock.h"
 #include "replica/state/apply/apply.h"
 #include <inttypes.h>
+#include <sys/stat.h>
 
 enum {
     OPERATION_BYTES = 256, /* the allowance for an encoded operation without its path and payload */
@@ -91,12 +93,46 @@ static void add_policy(struct operations *ops)
     add_operation(ops, (struct request){.kind = OP_SET_POLICY, .set_policy = {ops->at, policy}}, policy.len);
 }
 
+/* A client must see a later time, even if this host's clock is behind. */
+static int64_t now_after(int64_t then_ns)
+{
+    enum { NS_PER_MS = 1000000 };
+    const int64_t now_ns = clock_wall_ns();
+    return then_ns < now_ns - NS_PER_MS || then_ns > INT64_MAX - NS_PER_MS ? now_ns : then_ns + NS_PER_MS;
+}
+
+/* Writes the content with a chosen version, which only OP_RESTORE can do. `is` is NULL for a znode that is new. */
+static void add_restore(struct operations *ops, const struct node_stat *is)
+{
+    const struct tar_znode *wanted = ops->item->wanted;
+    const struct plan_versions *versions = &ops->item->versions;
+    const int64_t now_ns = now_after(is != NULL ? is->data_mtime_ns : wanted->stat.data_mtime_ns);
+    struct op_restore op = {.create = tar_create_operation(wanted, ops->at),
+                            .replace = true,
+                            .version = versions->data,
+                            .aversion = is != NULL ? is->aversion : versions->attributes,
+                            .btime_ns = is != NULL ? is->btime_ns : now_ns,
+                            .data_mtime_ns = now_ns};
+    if (wanted->stat.kind == KIND_DIRECTORY) {
+        op.cversion = (uint32_t)number_max(versions->children, wanted->stat.cversion);
+        op.sequence = wanted->stat.sequence;
+    }
+    add_operation(ops, (struct request){.kind = OP_RESTORE, .restore = op}, wanted->data.len + wanted->acl.len);
+}
+
+/* OP_RESTORE refuses a mount's file, and also sets the ACL list. */
+static bool skips_versions(const struct plan_item *item, const struct node_stat *is)
+{
+    return item->versions.data > (uint64_t)is->version + 1 && is->any_kind && !tar_lacks_digests(item->wanted);
+}
+
 /* The base of a write guards the znode's id and content. A change of no attribute still checks their version. */
 static void add_change(struct operations *ops, const struct node_stat *is)
 {
     const unsigned parts = ops->item->parts;
     const struct bytes acl = ops->item->wanted->acl;
-    if (parts & PART_CONTENT) {
+    const bool skips = skips_versions(ops->item, is);
+    if ((parts & PART_CONTENT) && !skips) {
         add_write(ops, (struct write_base){is->id, is->mzxid});
     } else {
         add_operation(ops,
@@ -104,6 +140,10 @@ static void add_change(struct operations *ops, const struct node_stat *is)
                                        .check = {.at = ops->at, .version = NO_VERSION_CHECK, .expect_id = is->id}},
                       0);
         add_operation(ops, (struct request){.kind = OP_CHECK, .check = {.at = ops->at, .version = is->version}}, 0);
+    }
+    if (skips) {
+        add_set_attr(ops, 0, is->aversion);
+        add_restore(ops, is);
     }
     if (parts & PART_XATTRS)
         add_xattrs(ops, node_xattrs(ops->item->present));
@@ -120,28 +160,41 @@ static void add_change(struct operations *ops, const struct node_stat *is)
             acl.len);
 }
 
-/* A znode of any kind becomes a file only with data, and a directory with data only if it has had children. A restored
- * directory also keeps its sequence counter. */
+/* Returns whether a creation alone would give the wrong kind, versions or sequence counter. A znode of any kind is
+ * created as a file exactly if it has data. */
+static bool needs_restore(const struct plan_item *item)
+{
+    const struct node_stat *should = &item->wanted->stat;
+    if (should->any_kind && (should->kind == KIND_FILE) != (item->wanted->data.len > 0))
+        return true;
+    if (should->kind == KIND_DIRECTORY && (should->sequence > 0 || item->versions.children > 0))
+        return true;
+    return item->versions.data > 0 || item->versions.attributes > 0;
+}
+
+/* Returns the mode of a new znode. A file of any kind is never created executable, and its owner may have to write it.
+ */
+static uint32_t first_mode(const struct tar_znode *wanted)
+{
+    if (wanted->stat.any_kind && wanted->stat.kind == KIND_FILE)
+        return (wanted->stat.mode & DEFFILEMODE) | S_IWUSR;
+    return tar_create_operation(wanted, (struct where){0}).mode;
+}
+
+/* OP_RESTORE could create the znode too, but would not advance the parent's cversion. */
 static void add_create(struct operations *ops)
 {
     const struct tar_znode *wanted = ops->item->wanted;
-    const struct node_stat *should = &wanted->stat;
-    const bool is_emptied = should->any_kind && should->kind == KIND_FILE && wanted->data.len == 0;
-    struct request request = {.kind = OP_CREATE, .create = tar_create_operation(wanted, ops->at)};
-    if (is_emptied) {
-        request.create.data = bytes_of_text("x");
-        request.create.no_data = false;
+    const bool restores = needs_restore(ops->item);
+    struct op_create create = tar_create_operation(wanted, ops->at);
+    create.mode = first_mode(wanted);
+    if (restores) {
+        create.data = bytes_of_text(wanted->stat.kind == KIND_FILE ? "x" : "");
+        create.no_data = false;
     }
-    if (should->kind == KIND_DIRECTORY && (should->sequence > 0 || (should->any_kind && wanted->data.len > 0)))
-        request = (struct request){.kind = OP_RESTORE,
-                                   .restore = {.create = request.create,
-                                               .cversion = should->cversion,
-                                               .sequence = should->sequence,
-                                               .btime_ns = should->btime_ns,
-                                               .data_mtime_ns = should->data_mtime_ns}};
-    add_operation(ops, request, wanted->data.len + wanted->acl.len);
-    if (is_emptied)
-        add_write(ops, (struct write_base){0});
+    add_operation(ops, (struct request){.kind = OP_CREATE, .create = create}, create.data.len + create.acl.len);
+    if (restores)
+        add_restore(ops, NULL);
     add_xattrs(ops, (struct bytes){0});
     if (wanted->policy.len > 0)
         add_policy(ops);
@@ -199,8 +252,7 @@ static void add_last_operations(struct operations *ops)
         add_operation(
             ops, (struct request){.kind = OP_SET_QUOTA, .set_quota = {ops->at, should->max_bytes, should->max_nodes}},
             0);
-    if (item->action == PLAN_CREATE &&
-        (should->any_kind || tar_create_operation(item->wanted, ops->at).mode != should->mode))
+    if (item->action == PLAN_CREATE && first_mode(item->wanted) != should->mode)
         add_set_attr(ops, ATTR_MODE, NO_VERSION_CHECK);
 }
 

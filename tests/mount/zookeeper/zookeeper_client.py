@@ -49,7 +49,7 @@ class Reader:
 class Client:
     def __init__(self):
         self.session, self.password, self.seen, self.xid = 0, bytes(16), 0, 0
-        self.socket, self.events, self.secure = None, [], None
+        self.socket, self.events, self.secure, self.begun = None, [], None, []
         self.timeout, self.accepts_read_only, self.is_read_only = 0, False, False
 
     def frame(self):
@@ -118,6 +118,7 @@ class Client:
         self.seen = int(zxid)
         return 'done'
 
+    def session_id(self): return str(self.session)
     def negotiated(self): return str(self.timeout)
 
     def tls(self, authority='', certificate='', newest='TLSv1_3'):
@@ -227,6 +228,18 @@ class Client:
             elif reply.take('i')[0]:
                 raise LookupError(result[2])
         return 'done'
+
+    def set_many(self, path, count):
+        """Writes a znode several times in one multi."""
+        self.multi(MULTI, [(OPS['set'], text(path) + text('many') + number(-1))] * int(count))
+        return 'done'
+
+    def begin_creates(self, prefix, count):
+        """The answer to a ping overtakes the writes, and shows that the server has them."""
+        self.begun = [self.send(OPS['create'], text(prefix + str(i)) + text('') + OPEN + number(0)) for i in range(int(count))]
+        return self.ping()
+
+    def end_creates(self): return str(sum(self.reply(xid)[0] == 0 for xid in self.begun))
 
     def get_many(self, path, count):
         """Reads a znode many times in one multiRead, and returns the size of the reply in MiB."""
