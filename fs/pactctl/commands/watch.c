@@ -16,13 +16,16 @@
 #include "fs/job/runner.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/watch_gap.h"
+#include "fs/pactctl/commands/watch_reshape.h"
 #include "fs/pactctl/commands/watch_route.h"
 #include "fs/pactctl/commands/watch_run.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/mount_path.h"
+#include "fs/pactctl/tool/past_changes.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "proto/base/quantity.h"
 #include "proto/os/clock.h"
 #include "replica/state/apply/changes.h"
@@ -41,8 +44,11 @@ struct watch {
     bool deep;
     pthread_mutex_t mutex; /* the client thread tells changes, the main thread begins */
     bool begun;
-    uint64_t from; /* changes up to this zxid are in the mirror already */
-    uint64_t top;  /* the watched znode; 0 when it is gone */
+    uint64_t from;       /* changes up to this zxid are in the mirror already */
+    uint64_t top;        /* the watched znode; 0 when it is gone */
+    uint64_t czxid;      /* of that znode, which keeps it under a new id */
+    char *reshaped_path; /* where the znode must be found again, or NULL; owned */
+    pthread_t main_thread;
     struct entry_name *mirror;
     bool is_outdated;      /* The view has directories that the mirror lacks. */
     uint64_t names_before; /* in the tree, before the present step */
@@ -202,7 +208,7 @@ static const char *event_of(enum change_kind kind)
 
 static void tell_other(struct watch *watch, uint64_t zxid, const struct change *change, const char *path)
 {
-    bool watched = is_watched(watch, change->id, change->parent);
+    bool watched = !change->reshaped && is_watched(watch, change->id, change->parent);
     if (change->kind == CHANGE_CREATE)
         entry_put(watch, change->id, change->parent, change->name);
     if (change->kind == CHANGE_DELETE && change->id == watch->top && watch->run != NULL)
@@ -237,16 +243,40 @@ static void tell_change(struct watch *watch, uint64_t zxid, const struct change 
     free(shown.name);
 }
 
-static void on_changes(void *arg, const struct changes *changes)
+/* The view does not follow the znode to its new id, so the main thread begins anew. A signal to that thread alone
+ * cannot merge with the user's signal. */
+static void lose_reshaped(struct watch *watch, const struct change *change)
 {
-    struct watch *watch = arg;
+    watch->top = 0;
+    if (watch->run != NULL) {
+        watch_run_interrupt(watch->run);
+        return;
+    }
+    watch->reshaped_path = mirror_path(watch, change->parent, change->name);
+    pthread_kill(watch->main_thread, SIGTERM); /* NOLINT(bugprone-bad-signal-to-kill-thread,cert-pos44-c) */
+}
+
+/* Tells what has happened between the zxid `after` and that of the changes. */
+static void tell_changes(struct watch *watch, uint64_t after, const struct changes *changes)
+{
     pthread_mutex_lock(&watch->mutex);
-    if (watch->begun && changes->zxid > watch->from)
+    if (watch->begun && changes->zxid > watch->from) {
+        const struct change *reshaped = reshape_find(changes, watch->top);
+        if (reshaped != NULL) {
+            watch->from = number_max(watch->from, after);
+            lose_reshaped(watch, reshaped);
+        }
         for (size_t i = 0; i < changes->count && watch->top != 0; i++)
             tell_change(watch, changes->zxid, &changes->list[i]);
+    }
     if (ferror(stdout))
         kill(getpid(), SIGTERM); /* nobody hears it */
     pthread_mutex_unlock(&watch->mutex);
+}
+
+static void on_changes(void *arg, const struct changes *changes)
+{
+    tell_changes(arg, changes->zxid - 1, changes);
 }
 
 /* The watched znode; 0: it is not watched yet, or gone. */
@@ -271,7 +301,11 @@ static void on_resync(void *arg, const struct state *before)
     const bool has_more = top != 0 && gap_has_more(before, state, &changes, top, watch->deep);
     client_unlock(watch->tool->client);
     const bool is_known = client_tell_missed(watch->tool->client, &changes, on_changes, arg);
-    on_changes(arg, &changes);
+    if (!is_known) {
+        reshape_mark(before, client_lock(watch->tool->client), watch->run == NULL ? top : 0, &changes);
+        client_unlock(watch->tool->client);
+    }
+    tell_changes(watch, state_zxid(before), &changes);
     changes_free(&changes);
     watch->is_outdated = true;
     if (has_more && !is_known)
@@ -371,19 +405,21 @@ static void sweep_view(void *arg)
 
 /* --- beginning --- */
 
-static int begin_watch(struct watch *watch)
+/* The caller holds the mutex. Returns false if the view lacks the znode. */
+static bool begin_watch(struct watch *watch)
 {
-    pthread_mutex_lock(&watch->mutex);
     const struct state *state = client_lock(watch->tool->client);
     const struct node *top = state_node(state, watch->top);
     if (top != NULL) {
+        struct node_stat stat;
+        node_stat(top, &stat);
+        watch->czxid = stat.czxid;
         watch->from = state_zxid(state);
         watch->begun = true;
         mirror_tree(watch, state);
     }
     client_unlock(watch->tool->client);
-    pthread_mutex_unlock(&watch->mutex);
-    return top == NULL ? fail("%s is gone", watch->path) : EXIT_DONE;
+    return top != NULL;
 }
 
 static void say_watching(const struct watch *watch)
@@ -400,7 +436,7 @@ static void detach_watch(struct watch *watch)
     watch->begun = false;
 }
 
-static int attach_watch(struct watch *watch, const char *path)
+static int load_view(struct watch *watch, const char *path)
 {
     const struct client_events events = {.arg = watch,
                                          .changes = on_changes,
@@ -410,22 +446,116 @@ static int attach_watch(struct watch *watch, const char *path)
                                          .changed = after_step,
                                          .idle = sweep_view};
     detach_watch(watch);
-    const int code = connect_and_load_tree(
+    return connect_and_load_tree(
         watch->tool,
         &(struct tree_load){.path = path, .follow = &events, .is_shallow = !watch->deep, .id = &watch->top});
-    return code == EXIT_DONE ? begin_watch(watch) : code;
 }
+
+static int attach_watch(struct watch *watch, const char *path)
+{
+    const int code = load_view(watch, path);
+    if (code != EXIT_DONE)
+        return code;
+    pthread_mutex_lock(&watch->mutex);
+    const bool has_begun = begin_watch(watch);
+    pthread_mutex_unlock(&watch->mutex);
+    return has_begun ? EXIT_DONE : fail("%s is gone", watch->path);
+}
+
+/* --- going on under a new id --- */
+
+/* The time between two views, whose changes come from the history. */
+struct interval {
+    struct watch *watch;
+    const char *path;
+    bool is_deleted;
+};
+
+static void tell_past_change(void *arg, const struct audit_change *change)
+{
+    static const char *const events[] = {
+        [AUDIT_CREATED] = "created", [AUDIT_CHANGED] = "changed", [AUDIT_ATTRIBUTES] = "attributes",
+        [AUDIT_RENAMED] = "renamed", [AUDIT_DELETED] = "deleted", [AUDIT_LINKED] = "created"};
+    struct interval *interval = arg;
+    if (interval->is_deleted || change->event < AUDIT_CREATED || change->event > AUDIT_LINKED)
+        return;
+    char *path = mem_copy(change->path.at, change->path.len), *to = mem_copy(change->to.at, change->to.len);
+    print_event(interval->watch, change->zxid, events[change->event], path, change->event == AUDIT_RENAMED ? to : NULL);
+    interval->is_deleted = change->event == AUDIT_DELETED && strcmp(path, interval->path) == 0;
+    free(to);
+    free(path);
+}
+
+/* Loads a view of the znode, which may change its id again meanwhile. Returns with the mutex held, so that the view's
+ * changes wait. */
+static bool find_reshaped(struct watch *watch, struct tool *asker, const char *path)
+{
+    const uint64_t czxid = watch->czxid;
+    struct node_stat stat;
+    for (uint64_t tried = 0;
+         ask_stat(asker, where_of(path), &stat) == ERR_OK && stat.czxid == czxid && stat.id != tried; tried = stat.id) {
+        if (load_view(watch, path) != EXIT_DONE)
+            continue;
+        pthread_mutex_lock(&watch->mutex);
+        if (begin_watch(watch))
+            return true;
+        pthread_mutex_unlock(&watch->mutex);
+    }
+    pthread_mutex_lock(&watch->mutex);
+    return false;
+}
+
+static int resume_watch(struct watch *watch, const char *path)
+{
+    detach_watch(watch);
+    struct tool asker = *watch->tool;
+    struct interval interval = {.watch = watch, .path = path};
+    struct past_changes missed = {
+        path, watch->deep ? QUERY_ALL_BELOW : 1, watch->from, UINT64_MAX, tell_past_change, &interval};
+    int code = connect_without_tree(&asker, FOR_QUERIES, NULL);
+    if (code == EXIT_DONE) {
+        const bool is_found = find_reshaped(watch, &asker, path);
+        if (is_found)
+            missed.last = watch->from;
+        if (!past_changes_read(&asker, &missed))
+            fail("%s: the history cannot be read in full; some changes cannot be reported", watch->path);
+        if (!is_found || interval.is_deleted)
+            code = fail("%s is gone", watch->path);
+        pthread_mutex_unlock(&watch->mutex);
+    }
+    tool_close(&asker);
+    return code;
+}
+
+/* The caller frees it. */
+static char *take_reshaped_path(struct watch *watch)
+{
+    pthread_mutex_lock(&watch->mutex);
+    char *path = watch->reshaped_path;
+    watch->reshaped_path = NULL;
+    pthread_mutex_unlock(&watch->mutex);
+    return path;
+}
+
+/* --- the command --- */
 
 /* Prints changes until a signal comes or the watched znode is gone. */
 static int print_changes(struct watch *watch)
 {
     block_signals();
-    const int code = attach_watch(watch, watch->path);
+    int code = attach_watch(watch, watch->path);
     if (code != EXIT_DONE)
         return code;
     say_watching(watch);
-    wait_for_signal();
-    return watched_top(watch) == 0 ? fail("%s is gone", watch->path) : EXIT_DONE;
+    while (code == EXIT_DONE) {
+        wait_for_signal();
+        char *path = take_reshaped_path(watch);
+        if (path == NULL)
+            return watched_top(watch) == 0 ? fail("%s is gone", watch->path) : EXIT_DONE;
+        code = resume_watch(watch, path);
+        free(path);
+    }
+    return code;
 }
 
 /* Turns to the znode that the path means now. Returns false if that must be tried again. The change is noted last, so
@@ -469,6 +599,7 @@ static int run_for_changes(struct watch *watch, struct watch_route *route, bool 
 static void free_watch(struct watch *watch)
 {
     clear_mirror(watch);
+    free(watch->reshaped_path);
     pthread_mutex_destroy(&watch->mutex);
 }
 
@@ -512,7 +643,7 @@ int command_watch(struct tool *tool, int count, char **words)
 {
     static const struct option options[] = {{"settle", required_argument, NULL, 's'}, {0}};
     char **command = cut_command(&count, words);
-    struct watch watch = {.tool = tool};
+    struct watch watch = {.tool = tool, .main_thread = pthread_self()};
     struct settling settling = {0};
     for (int c; (c = option_next(count, words, "+r", options)) != -1; watch.deep |= c == 'r')
         if (c != 'r' && (c != 's' || !parse_settling(optarg, &settling)))
