@@ -12,7 +12,8 @@ struct raw {
     char *zookeeper, *zookeeper_timeouts, *zookeeper_plain, *zookeeper_super, *zookeeper_as, *zookeeper_tls;
     char *zookeeper_cert, *zookeeper_cert_key, *zookeeper_ca, *first_epoch, *http, *http_locks, *restore;
     char *history, *history_size, *adopt, *recover;
-    char *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble, *zookeeper_sasl, *zookeeper_keytab;
+    char *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble, *zookeeper_sasl, *zookeeper_keytab,
+        *zookeeper_max_write;
     char *zookeeper_sasl_remove, *zookeeper_sasl_super, *zookeeper_require_auth;
     char *saved_members;     /* It is no setting: see CONFIG_SETUP_MARK. */
     uint8_t recover_repeats; /* the lines with `recover` in the file after the first */

@@ -5,6 +5,7 @@
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
+#include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "proto/net/port.h"
 #include "replica/pactd/options_internal.h"
@@ -189,6 +190,13 @@ static void take_sasl(const struct raw *raw, struct zk_policy *policy)
     }
 }
 
+static void take_max_write(const char *value, uint64_t *bytes)
+{
+    if (value &&
+        (size_parse(value, strlen(value), bytes) != ERR_OK || *bytes < KIB || *bytes > LIMIT_CLIENT_WRITE_BYTES))
+        value_error("zookeeper-max-write", "not a size from 1K to %uM: %s", LIMIT_CLIENT_WRITE_BYTES / MIB, value);
+}
+
 static void take_policy(const struct raw *raw, struct options *options)
 {
     struct zk_policy *policy = options->zookeeper_policy = mem_new(sizeof *policy);
@@ -196,6 +204,7 @@ static void take_policy(const struct raw *raw, struct options *options)
     check_words(policy->words);
     policy->ensembles = take_list("zookeeper-ensemble", raw->zookeeper_ensemble);
     take_supers(raw->zookeeper_super, policy);
+    take_max_write(raw->zookeeper_max_write, &policy->max_write_bytes);
     take_sasl(raw, policy);
 }
 

@@ -58,6 +58,7 @@ static const char help_continued[] =
     "  --zookeeper [HOST:]PORT       serve ZooKeeper clients without TLS (default HOST: where pactd listens)\n"
     "  --zookeeper-plain             allow that unencrypted port on an address that other hosts can reach\n"
     "  --zookeeper-timeouts MIN-MAX  the range of their session timeouts in ms (default 4000-300000)\n"
+    "  --zookeeper-max-write SIZE    refuse their larger writes, as ZooKeeper's jute.maxbuffer does (default 17M)\n"
     "  --zookeeper-tls [HOST:]PORT   serve ZooKeeper clients with TLS, on any address\n"
     "  --zookeeper-cert FILE         the certificate for TLS and any intermediate certificates, in PEM format\n"
     "  --zookeeper-cert-key FILE     the private key of that certificate, in PEM format\n"
@@ -107,6 +108,7 @@ static const struct setting {
                 {"zookeeper-cert-key", offsetof(struct raw, zookeeper_cert_key)},
                 {"zookeeper-ca", offsetof(struct raw, zookeeper_ca)},
                 {"zookeeper-crl", offsetof(struct raw, zookeeper_crl)},
+                {"zookeeper-max-write", offsetof(struct raw, zookeeper_max_write)},
                 {"zookeeper-words", offsetof(struct raw, zookeeper_words)},
                 {"zookeeper-ensemble", offsetof(struct raw, zookeeper_ensemble)},
                 {"zookeeper-sasl", offsetof(struct raw, zookeeper_sasl)},

@@ -2,6 +2,8 @@
 #ifndef PACT_ZK_POLICY_H
 #define PACT_ZK_POLICY_H
 
+#include <stdint.h>
+
 #include "proto/base/bytes.h"
 
 /* The lists have commas between their items, and no blanks. */
@@ -11,6 +13,7 @@ struct zk_policy {
     char *supers;    /* the digests of the superusers, with one USER:HASH on each line; may be NULL */
     struct authenticator *sasl; /* NULL if SASL is not configured */
     bool requires_sasl;         /* Clients must authenticate by SASL before any other request. */
+    uint64_t max_write_bytes;   /* of a request that writes, without its length prefix; 0 sets no further limit */
 };
 
 /* Returns whether a list, which may be NULL, has this item. */

@@ -385,6 +385,18 @@ static void demand_sasl(const struct zk_queue *queue, struct zk_item *item)
     item->is_last = true;
 }
 
+static void limit_write(struct zk_queue *queue, struct zk_item *item)
+{
+    const uint64_t limit = queue->common->host->policy.max_write_bytes;
+    struct call call;
+    if (limit == 0 || item->len <= limit || item->kind != OPCODE_WRITE || item->error != ZK_OK)
+        return;
+    if (begin_call(queue, item, &call) != ZK_OK)
+        return; /* It is refused as malformed. */
+    refusal_log_long_write(&call, item->len);
+    item->error = ZK_BADARGUMENTS;
+}
+
 /* Returns NULL and ends the connection if the frame has no header. */
 static struct zk_item *item_new(struct zk_queue *queue, const void *at, size_t len)
 {
@@ -438,6 +450,7 @@ void zk_queue_take(struct zk_queue *queue, const void *at, size_t len)
         return;
     if (!brings_credentials(item)) {
         demand_sasl(queue, item);
+        limit_write(queue, item);
     } else if (!take_credentials(queue, item)) {
         queue->checking = item;
         return;
@@ -547,6 +560,8 @@ void zk_queue_applied(struct zk_queue *queue, uint64_t number, const struct resu
     enum zk_error error = begin_call(queue, item, &call);
     assert(error == ZK_OK); /* The same frame was decoded when it was sent. */
     if (item->opcode->kind == OPCODE_WRITE) {
+        if (result->code == ERR_OK)
+            refusal_warn_of_write(&call);
         reply_change(queue, item->xid, &call.request, call.body, result, changes);
     } else {
         item->is_last = result->code != ERR_OK;

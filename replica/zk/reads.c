@@ -1,5 +1,6 @@
 #include "replica/zk/reads.h"
 
+#include "replica/zk/refusal.h"
 #include "replica/zk/reply_watches.h"
 
 /* Sets the watch that a successful read has asked for. */
@@ -16,14 +17,21 @@ enum zk_error read_stat(struct call *call)
     return watched == ZK_OK ? error : watched;
 }
 
+static enum zk_error finish_read(const struct call *call, enum zk_error error, enum watch_kind kind)
+{
+    if (error == ZK_OK)
+        refusal_warn_of_read(call);
+    return leave_watch(call, error, kind);
+}
+
 enum zk_error read_data(struct call *call)
 {
-    return leave_watch(call, answer_data(&call->asking, &call->request, call->scratch, &call->reply), WATCH_DATA);
+    return finish_read(call, answer_data(&call->asking, &call->request, call->scratch, &call->reply), WATCH_DATA);
 }
 
 enum zk_error read_children(struct call *call)
 {
-    return leave_watch(call, answer_children(&call->asking, &call->request, call->scratch, &call->reply), WATCH_CHILD);
+    return finish_read(call, answer_children(&call->asking, &call->request, call->scratch, &call->reply), WATCH_CHILD);
 }
 
 enum zk_error read_acl_list(struct call *call)

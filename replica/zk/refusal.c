@@ -9,6 +9,7 @@
 #include "replica/zk/watch/names.h"
 
 enum { REFUSAL_MS = 10000, PATH_LOGGED_BYTES = 120, LINE_BYTES = 512 };
+enum { JAVA_DATA_BYTES = 0xfffff - 88 }; /* The default of jute.maxbuffer includes a header, a length and a stat. */
 
 /*
  * Returns the record of a reason, or else takes over the record that was unused for the longest time. The new reason
@@ -107,4 +108,43 @@ void refusal_log_entry(const struct zk_queue *queue, int code)
         refusal_log_cause(queue, code, "refused a write: %s", error_text(code));
     else if (error == ZK_QUOTAEXCEEDED)
         refusal_log(queue, "refused a write for lack of room: %s", error_text(code));
+}
+
+/* --- large values --- */
+
+/* Returns the request, or the operation of a multi that has the most data. */
+static struct zk_request find_largest(const struct call *call)
+{
+    struct zk_request largest = call->request, one;
+    struct jute_reader body = call->body;
+    while (call->request.op == ZK_OP_MULTI && jute_next_op(&body, ZK_OP_MULTI, &one))
+        if (largest.op == ZK_OP_MULTI || one.data.len > largest.data.len)
+            largest = one;
+    return largest;
+}
+
+void refusal_log_long_write(const struct call *call, size_t len)
+{
+    const struct bytes path = convert_jute(find_largest(call).path);
+    refusal_log(call->queue, "refused a write of %zu bytes, which exceeds --zookeeper-max-write: %.*s", len,
+                (int)path.len, path.len > 0 ? (const char *)path.at : "");
+}
+
+static void warn_of_size(const struct call *call, struct jute_bytes path, size_t bytes)
+{
+    if (bytes > JAVA_DATA_BYTES)
+        refusal_log_cause(call->queue, call->request.op,
+                          "Java's client needs a larger jute.maxbuffer to read the %zu bytes of %.*s", bytes,
+                          (int)path.len, (const char *)path.at);
+}
+
+void refusal_warn_of_write(const struct call *call)
+{
+    const struct zk_request largest = find_largest(call);
+    warn_of_size(call, largest.path, convert_jute(largest.data).len);
+}
+
+void refusal_warn_of_read(const struct call *call)
+{
+    warn_of_size(call, call->request.path, convert_jute(call->reply.data).len + call->reply.texts.len);
 }

@@ -21,5 +21,11 @@ __attribute__((format(printf, 3, 4))) void refusal_log_cause(const struct zk_que
 void refusal_log_call(const struct call *call, int32_t failed, enum zk_error error);
 /* Does the same for a write that the state machine has refused with `code`, an enum error. */
 void refusal_log_entry(const struct zk_queue *queue, int code);
+/* Logs that a write of `len` bytes exceeds zk_policy.max_write_bytes. */
+void refusal_log_long_write(const struct call *call, size_t len);
+
+/* These warn of a write or a read that has succeeded, but whose result Java's client would refuse by default. */
+void refusal_warn_of_write(const struct call *call);
+void refusal_warn_of_read(const struct call *call);
 
 #endif

@@ -62,7 +62,8 @@ void reply_fields(struct zk_queue *queue, int32_t xid, enum zk_error error, cons
     } while (writer.len <= limit && !output_end(&queue->output, &writer));
     if (writer.len > limit) {
         refusal_log(queue, "refused a read whose reply has more than %zu bytes", limit);
-        reply_header(queue, xid, ZK_BADARGUMENTS);
+        /* With ZooKeeper, the client's library ends the connection. Pulsar splits a batch only after that error. */
+        reply_header(queue, xid, reply->op == ZK_OP_MULTI_READ ? ZK_CONNECTIONLOSS : ZK_BADARGUMENTS);
     } else if (writer.len > queue->largest_reply) {
         queue->largest_reply = writer.len;
     }

@@ -40,7 +40,7 @@ is "the connection is still usable, and the data is unchanged" 1 a stat /d/0 ver
 
 echo "# replies"
 is "a reply of 30 MiB arrives" 30 a get_many /d/0 30
-is "a reply of 10 GiB is refused" "error -8" a get_many /d/0 10240
+is "a reply of 10 GiB fails as a lost connection" "error -4" a get_many /d/0 10240
 logged "reply has more than"
 is "a read may not be as large as a write" "error -8" a get_many /d/0 100000
 
@@ -53,5 +53,24 @@ logged "request has no header"
 is "the session continues after the short frame" again a connect "$port"
 is "too many credentials are refused" "error -115" a auth digest "$(letters 4050):secret"
 logged "ids exceed 4096 bytes"
+
+echo "# values that Java's client cannot read"
+zk a connect "$port" >/dev/null
+zk a create /value >/dev/null
+stop_pactd
+start_pactd --zookeeper "$port" --zookeeper-max-write 1100K
+is "the client returns" again a connect "$port"
+is "the largest value for Java is written" 1 a set_large /value 1048487
+check "that causes no warning" not grep 'jute.maxbuffer.*/value' "$WORK/pactd.log"
+is "a larger value is written" 2 a set_large /value 1048488
+logged "jute.maxbuffer to read the 1048488 bytes of /value"
+is "a write above the option fails" "error -8" a set_large /value 1200000
+logged "exceeds --zookeeper-max-write: /value"
+is "a multi counts as a whole" "error -8" a create_many /part 2 600000
+is "nothing has changed" 2 a stat /value version
+check "the option does not limit pactctl" ctl set /value - < <(letters 1200000)
+is "the option does not limit reads" 1200000 a read_ahead /value 1
+logged "jute.maxbuffer to read the 1200000 bytes of /value"
+for size in 0 1023 18M much; do pactd_refuses 'not a size from 1K to 17M' --zookeeper-max-write $size; done
 stop_pactd
 finish
