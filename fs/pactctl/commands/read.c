@@ -141,6 +141,12 @@ int command_sync(struct tool *tool, int count, char **words)
     return EXIT_DONE;
 }
 
+/* The upper half of a ZooKeeper client's number counts its connections: see op_take_session. */
+static uint64_t count_requests(const struct session_info *info)
+{
+    return info->client ? info->last_number & UINT32_MAX : info->last_number;
+}
+
 static void print_session_text(const struct session_info *info, bool tells_verified)
 {
     char opened[TIME_TEXT_BYTES], host[ESCAPED * LIMIT_HOST_BYTES + 1];
@@ -148,7 +154,7 @@ static void print_session_text(const struct session_info *info, bool tells_verif
     time_text(info->opened_ns, opened);
     const char *verified = info->host_id != 0 ? " yes" : " no";
     printf("%-18llx %-24s %8u %8.1f %-20s %12llu %10llu %8llu%s\n", (unsigned long long)info->id, host, info->pid,
-           info->timeout_ms / 1000.0, opened, (unsigned long long)info->last_number,
+           info->timeout_ms / 1000.0, opened, (unsigned long long)count_requests(info),
            (unsigned long long)info->ephemerals, (unsigned long long)info->locks, tells_verified ? verified : "");
 }
 
@@ -158,7 +164,7 @@ static void print_session(const struct tool *tool, const struct session_info *in
         json_print(json_pack("{s:I,s:o,s:b,s:I,s:I,s:I,s:I,s:I,s:I}", "id", (json_int_t)info->id, "host",
                              json_text(info->host, strlen(info->host)), "host_verified", (int)(info->host_id != 0),
                              "pid", (json_int_t)info->pid, "timeout_ms", (json_int_t)info->timeout_ms, "opened_ns",
-                             (json_int_t)info->opened_ns, "requests", (json_int_t)info->last_number, "ephemerals",
+                             (json_int_t)info->opened_ns, "requests", (json_int_t)count_requests(info), "ephemerals",
                              (json_int_t)info->ephemerals, "locks", (json_int_t)info->locks));
     else
         print_session_text(info, tells_verified);
