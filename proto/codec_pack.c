@@ -213,6 +213,7 @@ static Pact__CreateSession *pack_create_session(struct arena *arena, const struc
     to->ids = pack_bytes(from->ids);
     to->principal = from->principal;
     to->host_id = from->host_id;
+    to->least_id = from->least_id;
     return to;
 }
 

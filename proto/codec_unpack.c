@@ -187,6 +187,7 @@ static bool unpack_create_session(const Pact__CreateSession *from, struct op_cre
     to->ids = unpack_bytes(from->ids);
     to->principal = from->principal;
     to->host_id = from->host_id;
+    to->least_id = from->least_id;
     return unpack_fixed(from->nonce, to->nonce, sizeof to->nonce) &&
            unpack_fixed(from->secret_hash, to->secret_hash, sizeof to->secret_hash);
 }

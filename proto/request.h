@@ -375,7 +375,9 @@ struct op_create_session {
     struct bytes ids;   /* a ZooKeeper client's ids, or empty for a mount (state version 7) */
     uint64_t principal; /* the owner of the link's key; 0 is PRINCIPAL_MOUNT (state version 8) */
     uint64_t host_id;   /* the host whose own key that is, or 0; the host's name replaces `host` (state version 14) */
+    uint64_t least_id;  /* Lower ids are skipped. It is at most SESSION_LEAST_ID_MAX (state version 17). */
 };
+#define SESSION_LEAST_ID_MAX (UINT64_C(1) << 60)
 
 /*
  * Moves a ZooKeeper client's session to another connection. The old connection's requests in flight become void:

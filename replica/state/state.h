@@ -25,7 +25,7 @@
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
     STATE_VERSION_SPARING = 15, /* SUBSCRIBE_NEXT_CONTENT, VIEW_LAST_CONTENT, and bodies without a draft */
-    STATE_VERSION = 16,
+    STATE_VERSION = 17,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -73,6 +73,7 @@ enum {
     STATE_VERSION_READ_CHECKS = 16,    /* op_check.since_zxid */
     STATE_VERSION_END_SESSION = 16,    /* CREDENTIAL_END_SESSION */
     STATE_VERSION_SEEN_READERS = 16,   /* CREDENTIAL_SEEN without a session */
+    STATE_VERSION_SESSION_IDS = 17,    /* op_create_session.least_id */
 };
 
 struct state;

@@ -202,6 +202,7 @@ static void sample_create_session(struct sample *sample, struct op_create_sessio
     to->ids = sample_bytes(sample, LIMIT_IDS_BYTES);
     to->principal = number(sample);
     to->host_id = number(sample);
+    to->least_id = number(sample);
 }
 
 static void sample_lock(struct sample *sample, struct op_lock *to)

@@ -137,6 +137,7 @@ static void print_create_session(FILE *to, const struct op_create_session *from)
     PRINT_BYTES(ids);
     PRINT(principal);
     PRINT(host_id);
+    PRINT(least_id);
 }
 
 static void print_grant(FILE *to, const struct op_grant *from)

@@ -72,6 +72,18 @@ static struct bytes write_ids(const struct zk_link *link, uint8_t ids[LIMIT_IDS_
     return (struct bytes){ids, len};
 }
 
+/* Programs keep session ids outside the tree, and a restored or new ensemble shares only the time with an earlier one.
+ * No ensemble opens a session in each microsecond, and a double holds such a number exactly, as readers of JSON need.
+ */
+static uint64_t least_session_id(const struct zk *zk)
+{
+    enum { NS_PER_US = 1000 };
+    const int64_t now_ns = clock_wall_ns();
+    if (state_version(zk->replica->state) < STATE_VERSION_SESSION_IDS || now_ns < 0)
+        return 0;
+    return (uint64_t)now_ns / NS_PER_US;
+}
+
 /* The nonce makes the request idempotent, so it is simply repeated after a change of leader. */
 static void ask_to_create(struct zk *zk, struct zk_link *link)
 {
@@ -87,6 +99,7 @@ static void ask_to_create(struct zk *zk, struct zk_link *link)
     create->host = (struct bytes){host, (size_t)len};
     create->ids = write_ids(link, ids);
     create->principal = link->principal;
+    create->least_id = least_session_id(zk);
     link_move(zk, link, LINK_CREATING);
     pipeline_propose_own(zk->replica, &request);
 }
@@ -203,7 +216,7 @@ bool zk_is_founding(const struct zk *zk)
 
 /* --- read-only mode --- */
 
-/* A session that begins in read-only mode has this bit. Real ids count up from 1, so a leader treats it as expired. */
+/* A session that begins in read-only mode has this bit. Real ids are far lower, so a leader treats it as expired. */
 #define GUEST_SESSION (UINT64_C(1) << 62)
 
 bool zk_is_read_only(const struct zk *zk)

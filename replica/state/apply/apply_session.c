@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/access/share.h"
 #include "replica/state/apply/apply_internal.h"
@@ -40,10 +41,12 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
         apply->result->id = session->info.id;
         return ERR_OK;
     }
+    if (op->least_id > SESSION_LEAST_ID_MAX)
+        return ERR_INVALID;
     const struct credential *host = state_credential(state, op->host_id);
     if (!is_key_valid(state, op, host))
         return ERR_ACCESS;
-    struct session_info info = {.id = state->next_session,
+    struct session_info info = {.id = number_max(state->next_session, op->least_id),
                                 .timeout_ms = op->timeout_ms,
                                 .opened_ns = apply->now_ns,
                                 .pid = op->pid,
@@ -52,7 +55,7 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
                                 .host_id = op->host_id};
     if (!admits_session(state, &info))
         return ERR_TOO_MANY;
-    state->next_session++;
+    state->next_session = info.id + 1;
     memcpy(info.nonce, op->nonce, sizeof info.nonce);
     memcpy(info.secret_hash, op->secret_hash, sizeof info.secret_hash);
     const struct bytes name = host != NULL ? bytes_of_text(host->name) : op->host;

@@ -104,6 +104,8 @@ static uint32_t of_restore(const struct request *request)
 static uint32_t of_session(const struct request *request)
 {
     const struct op_create_session *op = &request->create_session;
+    if (op->least_id != 0)
+        return STATE_VERSION_SESSION_IDS;
     if (op->host_id != 0)
         return STATE_VERSION_CREDENTIALS;
     if (op->timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS)

@@ -11,7 +11,7 @@ cd "$WORK" && mkdir site || exit
 old() { PACT_BIN=$RELEASED "$@"; }
 new() { "$@"; }
 upgrade() { stop_replica "$1" && start_replica "$1" && eventually all_follow; }
-has_switched() { ctl --json status | grep '"state_version":16'; }
+has_switched() { ctl --json status | grep "\"state_version\":$(newest_version)"; }
 daily_work() {
     echo "$RANDOM" >site/file
     ctl apply site /site && ctl set /site/file x && ctl get /site/file && ctl lock /lock true && ctl status && ctl log /site &&
