@@ -91,6 +91,8 @@ static void turn(struct replica *replica)
     more |= replica->log_sync.state == LOG_SYNC_IDLE &&
             store_last_zxid(replica->store) > store_durable_zxid(replica->store); /* appended after the sync */
     replica_wake(replica, more ? 0 : number_min(due_ms, zab_deadline(replica->ensemble.zab)));
+    if (zk_is_draining(replica) && zk_is_drained(replica))
+        uv_stop(&replica->loop);
 }
 
 /* Runs a turn first, so that no peer or session is taken for silent while its messages are unread. */
@@ -139,9 +141,20 @@ static void on_applied(struct replica *replica, const struct entry *entry, const
     zk_applied(replica, entry, result);
 }
 
+static void stop_http(struct replica *replica)
+{
+    if (replica->http)
+        replica->close_http(replica);
+}
+
+/* A mount repeats its requests on another replica, but a ZooKeeper client would never learn their results. */
 static void on_stop(uv_async_t *stop)
 {
-    uv_stop(stop->loop);
+    struct replica *replica = stop->data;
+    stop_http(replica); /* A load balancer should send no more clients. */
+    zk_drain(replica);
+    if (zk_is_drained(replica))
+        uv_stop(stop->loop);
 }
 
 static void open_loop(struct replica *replica)
@@ -153,7 +166,7 @@ static void open_loop(struct replica *replica)
     failed |= uv_fs_poll_init(&replica->loop, &replica->key_poll);
     failed |= uv_async_init(&replica->loop, &replica->stop, on_stop);
     assert(!failed);
-    replica->due_timer.data = replica->tick_timer.data = replica->more.data = replica;
+    replica->due_timer.data = replica->tick_timer.data = replica->more.data = replica->stop.data = replica;
 }
 
 static void close_loop(struct replica *replica)
@@ -385,13 +398,18 @@ static void stop_polling(struct replica *replica)
     replica->polling = replica->mesh_polling = false;
 }
 
+/* This must precede any wait for the disk after the loop has ended, because nothing ends the clients' leases then. */
+static void stop_serving(struct replica *replica)
+{
+    stop_polling(replica);
+    stop_http(replica);
+    zk_close(replica);
+}
+
 /* Closes all connections, so that clients move to another replica. */
 static void hang_up(struct replica *replica)
 {
-    stop_polling(replica);
-    if (replica->http)
-        replica->close_http(replica);
-    zk_close(replica);
+    stop_serving(replica);
     views_take_leave(replica);
     port_close(replica->mounts.port);
     replica->mounts.port = NULL;
@@ -423,7 +441,7 @@ int replica_begin(struct replica *replica)
 
 int replica_end(struct replica *replica)
 {
-    stop_polling(replica);
+    stop_serving(replica);
     key_file_leave(replica);
     uv_timer_stop(&replica->tick_timer);
     uv_timer_stop(&replica->due_timer);

@@ -6,6 +6,7 @@ enum {
     REPORT_MS = 300,   /* A busy client's session is reported this often, and so is one whose report was lost. */
     REPORT_SHARE = 10, /* A short session is reported so many times in its timeout. */
     CONFIRM_SHARE = 8, /* After a pause of the client, the leader gets this part of the timeout to confirm. */
+    MOVE_MS = 2500,    /* Java's client sleeps for up to 2.1 s before it tries its only address again. */
 };
 
 struct zk_lease zk_lease_new(uint32_t timeout_ms, uint64_t asked_ms, uint64_t now_ms)
@@ -63,4 +64,9 @@ bool zk_lease_ends_connection(const struct zk_lease *lease, uint64_t now_ms)
 {
     return zk_lease_is_unconfirmed(lease) && zk_lease_has_run_out(lease, now_ms) &&
            now_ms >= lease->doubted_ms + lease->timeout_ms / CONFIRM_SHARE;
+}
+
+bool zk_lease_needs_move(const struct zk_lease *lease, uint64_t now_ms)
+{
+    return lease->timeout_ms != 0 && now_ms + MOVE_MS >= lease->confirmed_ms + lease->timeout_ms;
 }

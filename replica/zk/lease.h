@@ -17,6 +17,10 @@
  * timeout after the client has spoken. kazoo and Node's client put off their ping at each event. Such a client cannot
  * be told from a dead one, whose ephemerals must go on time.
  *
+ * A majority elsewhere may go on while this replica has no leader.
+ *
+ *  6. Such a replica resets each connection while the client still has the time to reach another replica.
+ *
  * The code is pure. Times are milliseconds of a clock that also runs while the machine is suspended. */
 #ifndef PACT_ZK_LEASE_H
 #define PACT_ZK_LEASE_H
@@ -49,5 +53,6 @@ bool zk_lease_lets_send(const struct zk_lease *lease, uint64_t now_ms); /* rule 
 /* Returns whether two thirds of the timeout have passed. */
 bool zk_lease_has_run_out(const struct zk_lease *lease, uint64_t now_ms);
 bool zk_lease_ends_connection(const struct zk_lease *lease, uint64_t now_ms); /* rule 2 */
+bool zk_lease_needs_move(const struct zk_lease *lease, uint64_t now_ms);      /* rule 6 */
 
 #endif

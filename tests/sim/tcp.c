@@ -384,3 +384,14 @@ void port_socket_reset(const uv_tcp_t *socket)
     send_if_alive(tcp, (struct bytes){0});
     tcp->is_reset = true;
 }
+
+void port_socket_refuse_waiting(const uv_tcp_t *listener)
+{
+    struct server *server = server_running();
+    (void)listener;
+    for (struct tcp *tcp; (tcp = find_queued(&server->loop)) != NULL;) {
+        send_if_alive(tcp, (struct bytes){0});
+        DL_DELETE(server->loop.connections, tcp);
+        tcp->state = TCP_CLOSED;
+    }
+}

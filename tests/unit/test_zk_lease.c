@@ -86,6 +86,15 @@ static void test_events_keep_no_dead_session_for_ever(void **unused)
     assert_false(zk_lease_needs_report(&lease, START_MS + 6000));
 }
 
+static void test_a_client_without_a_leader_has_time_to_move(void **unused)
+{
+    const struct zk_lease lease = zk_lease_new(30000, START_MS, START_MS), none = {0};
+    (void)unused;
+    assert_false(zk_lease_needs_move(&lease, START_MS + 27499));
+    assert_true(zk_lease_needs_move(&lease, START_MS + 27500));
+    assert_false(zk_lease_needs_move(&none, START_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -94,6 +103,7 @@ int main(void)
         cmocka_unit_test(test_a_confirmation_counts_from_its_report),
         cmocka_unit_test(test_a_silent_client_keeps_its_connection),
         cmocka_unit_test(test_events_keep_no_dead_session_for_ever),
+        cmocka_unit_test(test_a_client_without_a_leader_has_time_to_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

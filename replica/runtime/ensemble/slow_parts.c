@@ -131,7 +131,10 @@ void slow_parts_look(struct replica *replica)
     progress_tick(replica, reaches_leader_slowly(replica));
     if (progress_trouble(progress) && !had_trouble)
         report(REPORT_WARN, "the replica is not ready: %s", progress_trouble(progress));
-    if (progress->state == PROGRESS_STALE && progress->ticks_ms >= slow->stay_ms) {
+    if (progress->state != PROGRESS_STALE)
+        return;
+    zk_refuse_newcomers(replica);
+    if (progress->ticks_ms >= slow->stay_ms) {
         slow->stay_ms = progress->ticks_ms + STAY_MS;
         zk_send_away(replica);
     }

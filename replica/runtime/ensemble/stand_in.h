@@ -1,7 +1,7 @@
 /* stand_in.h - a thread that acts for the loop while the loop waits for the disk.
  *
  * The thread sends beacons, so that the other members need no longer timeouts for a slow disk. It also resets the
- * connections of ZooKeeper clients whose lease runs out during the wait. It does nothing at any other time. */
+ * connections of ZooKeeper clients that should wait no longer. It does nothing at any other time. */
 #ifndef PACT_STAND_IN_H
 #define PACT_STAND_IN_H
 

@@ -1,6 +1,6 @@
 /* http.h - the replica's port for monitoring: /metrics, /health, /ready, and a page at /.
  *
- * It is served in the replica's loop, from its memory. Only GET and HEAD are answered. */
+ * It is served in the replica's loop, from its memory. Only GET, HEAD and OPTIONS are answered. */
 #ifndef PACT_HTTP_H
 #define PACT_HTTP_H
 

@@ -95,6 +95,12 @@ static void on_answer_sent(uv_write_t *write, int status)
     parse_requests(connection);
 }
 
+/* HAProxy checks a server's health with OPTIONS, unless it is told otherwise. */
+static bool is_allowed_method(unsigned method)
+{
+    return method == HTTP_GET || method == HTTP_HEAD || method == HTTP_OPTIONS;
+}
+
 static struct http_answer print_body(struct http_connection *connection, FILE *body)
 {
     const llhttp_t *parser = &connection->parser;
@@ -104,8 +110,8 @@ static struct http_answer print_body(struct http_connection *connection, FILE *b
         fprintf(body, "%s\n", outcome == HPE_OK ? "the headers are too long" : llhttp_get_error_reason(parser));
         return (struct http_answer){HTTP_STATUS_BAD_REQUEST, HTTP_PLAIN_TEXT};
     }
-    if (outcome != HPE_PAUSED || (parser->method != HTTP_GET && parser->method != HTTP_HEAD)) {
-        fputs("only GET and HEAD are allowed\n", body);
+    if (outcome != HPE_PAUSED || !is_allowed_method(parser->method)) {
+        fputs("only GET, HEAD and OPTIONS are allowed\n", body);
         return (struct http_answer){HTTP_STATUS_METHOD_NOT_ALLOWED, HTTP_PLAIN_TEXT};
     }
     connection->target[strcspn(connection->target, "?")] = '\0';

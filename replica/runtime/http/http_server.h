@@ -1,4 +1,4 @@
-/* http_server.h - answers GET and HEAD in a libuv loop. The library llhttp reads the requests;
+/* http_server.h - answers GET, HEAD and OPTIONS in a libuv loop. The library llhttp reads the requests;
  * replica/DESIGN.md says why. */
 #ifndef PACT_HTTP_SERVER_H
 #define PACT_HTTP_SERVER_H

@@ -31,9 +31,15 @@ static void note_log_sync(struct replica *replica, uint64_t took_ns)
     slow_note(&replica->slow_syncs, took_ns, replica->log_sync.ended_ms);
 }
 
+uint64_t log_sync_pending_ms(const struct log_sync *sync)
+{
+    const bool is_pending = sync->state == LOG_SYNC_WORKING || sync->state == LOG_SYNC_AWAITED;
+    return is_pending ? (clock_ns() - sync->begun_ns) / NS_PER_MS : 0;
+}
+
 uint64_t log_sync_age_ms(const struct log_sync *sync)
 {
-    return sync->state == LOG_SYNC_WORKING ? (clock_ns() - sync->begun_ns) / NS_PER_MS : 0;
+    return sync->state == LOG_SYNC_WORKING ? log_sync_pending_ms(sync) : 0;
 }
 
 static bool is_remembered(const struct log_sync *sync)

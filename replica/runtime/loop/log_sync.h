@@ -45,6 +45,8 @@ int log_sync_wait(struct replica *replica);
 void log_sync_note(struct log_sync *sync, uint64_t took_ms);
 /* Returns for how long the worker's sync has lasted, or 0 if there is none. */
 uint64_t log_sync_age_ms(const struct log_sync *sync);
+/* Works like log_sync_age_ms, but also while the loop waits for that sync. */
+uint64_t log_sync_pending_ms(const struct log_sync *sync);
 /* These two forget a sync after SLOW_SHOWN_MS. The first returns the time of the last sync, or of the present one if
  * that is longer already. The second overlooks one slow sync, unless that sync still runs and has exceeded
  * LIMIT_SLOW_MS. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "proto/net/address.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
@@ -16,6 +17,8 @@
 #include "replica/zk/port/port_tls.h"
 #include "replica/zk/quota.h"
 #include "replica/zk/refusal.h"
+
+enum { DRAIN_MS = 2000 }; /* A client that gets no answer for longer is better off on another replica. */
 
 /* --- the commit point --- */
 
@@ -211,10 +214,21 @@ void zk_confirmed(struct replica *replica, const struct peer_heartbeats *acks)
     }
 }
 
+/* A waiting loop hears nothing of the other members. Unless they were known to do better, they may share the stall. */
+static enum zk_outlook find_outlook(const struct replica *replica)
+{
+    const uint64_t now_ms = clock_ms(), held_ms = now_ms - replica->progress.turn_ms;
+    const uint64_t stall_ms = number_max(held_ms, log_sync_pending_ms(&replica->log_sync));
+    const uint64_t limit_ms = zab_is_outdone(replica->ensemble.zab) ? LIMIT_LAG_MS : LIMIT_DISK_WAIT_MS;
+    if (replica->ensemble.member_count > 0 && held_ms >= ALONE_MS && stall_ms >= limit_ms)
+        return ZK_OUTLOOK_DOWN;
+    return replica_is_alone(replica, now_ms) ? ZK_OUTLOOK_NO_LEADER : ZK_OUTLOOK_WAIT;
+}
+
 void zk_stand_in(struct replica *replica)
 {
     if (replica->zookeeper.server)
-        zk_port_stand_in(replica->zookeeper.server->port);
+        zk_port_stand_in(replica->zookeeper.server->port, find_outlook(replica));
 }
 
 /* --- resending and disconnecting --- */
@@ -250,6 +264,12 @@ void zk_send_away(struct replica *replica)
         zk_port_send_away(replica->zookeeper.server->port);
 }
 
+void zk_refuse_newcomers(struct replica *replica)
+{
+    if (replica->zookeeper.server)
+        zk_sessions_dismiss_waiting(replica->zookeeper.server);
+}
+
 /* A program gives up its locks at a disconnect, so its client waits for the next leader while the lease lasts. A
  * replica with a full disk takes part in no election. A long session should not wait longer than a mount's call does.
  */
@@ -258,6 +278,7 @@ void zk_lacks_leader(struct replica *replica, uint64_t now_ms)
     struct zk *zk = replica->zookeeper.server;
     if (!zk || zk_is_founding(zk))
         return;
+    zk_port_lacks_leader(zk->port);
     if (members_left(replica) || replica->full || now_ms >= replica->ensemble.alone_ms + DEFAULT_OP_TIMEOUT_MS)
         zk_send_away(replica);
     else
@@ -356,6 +377,27 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
     zk->port = zk_port_new(&replica->loop, &zk->host);
     const int code = listen_for_clients(zk, options->address, NULL, text, text_len);
     return code == ERR_OK ? listen_for_clients(zk, options->tls_address, options->tls, text, text_len) : code;
+}
+
+void zk_drain(struct replica *replica)
+{
+    struct zk *zk = replica->zookeeper.server;
+    if (!zk || zk_is_draining(replica))
+        return;
+    zk->drained_ms = clock_ms() + DRAIN_MS;
+    zk_port_drain(zk->port);
+}
+
+bool zk_is_draining(const struct replica *replica)
+{
+    return replica->zookeeper.server && replica->zookeeper.server->drained_ms != 0;
+}
+
+bool zk_is_drained(const struct replica *replica)
+{
+    const struct zk *zk = replica->zookeeper.server;
+    const uint64_t now_ms = clock_ms();
+    return !zk || !zk_port_has_clients(zk->port) || replica_is_alone(replica, now_ms) || now_ms >= zk->drained_ms;
 }
 
 void zk_close(struct replica *replica)

@@ -19,6 +19,12 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
 void zk_close(struct replica *replica); /* The loop must run once more afterwards. */
 void zk_free(struct replica *replica);  /* Call it after that run. */
 
+/* Begins an orderly stop, in which the port answers only the requests that it has. It may be called again. */
+void zk_drain(struct replica *replica);
+bool zk_is_draining(const struct replica *replica);
+/* After zk_drain, returns whether there is nothing left to wait for. That is so after DRAIN_MS at the latest. */
+bool zk_is_drained(const struct replica *replica);
+
 /* Serves clients for one turn. Returns true if there is more to do. */
 bool zk_run(struct replica *replica);
 /* Continues sending the watch events of an entry that has too many for one turn. They count as part of applying it, and
@@ -35,6 +41,8 @@ void zk_stand_in(struct replica *replica); /* As zk_port_stand_in. */
 void zk_resend(struct replica *replica);
 /* Disconnects the clients, because another replica may have a leader or a complete state. */
 void zk_send_away(struct replica *replica);
+/* Disconnects the clients that wait for a session. Call it at every tick in PROGRESS_STALE. */
+void zk_refuse_newcomers(struct replica *replica);
 /* Call it at every tick while the replica is alone or removed. It disconnects the clients that gain nothing by waiting.
  */
 void zk_lacks_leader(struct replica *replica, uint64_t now_ms);

@@ -71,6 +71,7 @@ struct zk {
     bool opens_root;     /* The root's ACL list has been proposed. */
     uint64_t zxid;       /* the state's zxid, as the port knows it */
     bool state_may_jump; /* The state may have been replaced since then. */
+    uint64_t drained_ms; /* when a stop waits for the clients no longer; 0 before zk_drain */
     char config[2 * LIMIT_ENSEMBLE_BYTES];
     const char *as; /* see replica_zookeeper.as */
 };
@@ -95,6 +96,8 @@ bool zk_is_read_only(const struct zk *zk);
 bool zk_is_founding(const struct zk *zk);
 /* Disconnects the clients in read-only mode. Call it before the state changes for them. They get no events. */
 void zk_sessions_dismiss_guests(struct zk *zk);
+/* Disconnects the clients that wait for a session. */
+void zk_sessions_dismiss_waiting(struct zk *zk);
 /* Disconnects the clients that wait for a session, and those that can return in read-only mode. */
 void zk_sessions_lack_leader(struct zk *zk);
 /* Runs after each apply, and handles sessions that were created, taken over or closed. */

@@ -265,26 +265,36 @@ void zk_sessions_dismiss_guests(struct zk *zk)
     }
 }
 
-static void dismiss_without_leader(struct zk *zk, struct zk_link *link)
+static void dismiss_unserved(struct zk *zk, struct zk_link *link)
 {
-    refusal_log(zk_client_queue(link->client), "the connection is refused: this replica has no leader");
+    const struct zk_queue *queue = zk_client_queue(link->client);
+    if (zk->replica->serving)
+        refusal_log(queue, "the connection is refused: this replica is far behind");
+    else
+        refusal_log(queue, "the connection is refused: this replica has no leader");
     link_dismiss(zk, link);
+}
+
+void zk_sessions_dismiss_waiting(struct zk *zk)
+{
+    struct zk_link *link, *next;
+    DL_FOREACH_SAFE(zk->asking, link, next)
+    dismiss_unserved(zk, link);
+    DL_FOREACH_SAFE(zk->waiting, link, next)
+    {
+        if (link->stage == LINK_CREATING || link->stage == LINK_TAKING)
+            dismiss_unserved(zk, link);
+    }
 }
 
 void zk_sessions_lack_leader(struct zk *zk)
 {
     struct zk_link *link, *next;
-    DL_FOREACH_SAFE(zk->asking, link, next)
-    dismiss_without_leader(zk, link);
-    DL_FOREACH_SAFE(zk->waiting, link, next)
-    {
-        if (link->stage == LINK_CREATING || link->stage == LINK_TAKING)
-            dismiss_without_leader(zk, link);
-    }
+    zk_sessions_dismiss_waiting(zk);
     HASH_ITER(hh, zk->by_session, link, next)
     {
         if (link->accepts_read_only)
-            dismiss_without_leader(zk, link);
+            dismiss_unserved(zk, link);
     }
 }
 
@@ -404,6 +414,14 @@ static void report_returning(struct zk *zk, const struct zk_link *link)
         zk->host.report(zk, &link->session, 1, clock_boot_ms());
 }
 
+/* Each attempt to connect renews the session, so a replica that would never finish one must not begin it. */
+static bool takes_clients(const struct zk *zk)
+{
+    if (zk->replica->progress.state == PROGRESS_STALE)
+        return false;
+    return !replica_is_alone(zk->replica, clock_ms()) || zk_is_founding(zk);
+}
+
 void zk_session_connect(void *arg, struct zk_client *client, const struct zk_connect *connect)
 {
     static const struct intake_calls calls = {submit_for_client, ask_client_again};
@@ -424,13 +442,13 @@ void zk_session_connect(void *arg, struct zk_client *client, const struct zk_con
         memcpy(link->password, connect->password.at, sizeof link->password);
     DL_APPEND(zk->asking, link);
     zk_client_set_data(client, link);
-    if (!replica_is_alone(zk->replica, clock_ms()) || zk_is_founding(zk)) {
+    if (takes_clients(zk)) {
         link->ticket = zk->host.ask_level(zk);
         report_returning(zk, link);
     } else if (connect->read_only && zk_is_read_only(zk)) {
         begin_read_only(zk, link);
     } else {
-        dismiss_without_leader(zk, link);
+        dismiss_unserved(zk, link);
     }
 }
 

@@ -196,11 +196,22 @@ void zk_port_send_away(struct zk_port *port)
     stop_telling(port);
     DL_FOREACH_SAFE(port->clients, client, next)
     {
-        if (!port->closing && (!client->is_known || client->queue.is_read_only))
+        if (port->stage != PORT_CLOSED && (!client->is_known || client->queue.is_read_only))
             continue;
-        if (!port->closing && !client->queue.ended)
+        if (port->stage != PORT_CLOSED && !client->queue.ended)
             refusal_log(&client->queue, "closing the connection, because this replica is not up to date with a leader");
         zk_client_close(client);
+    }
+}
+
+void zk_port_lacks_leader(struct zk_port *port)
+{
+    const uint64_t now_ms = clock_boot_ms();
+    struct zk_client *client, *next;
+    DL_FOREACH_SAFE(port->clients, client, next)
+    {
+        if (zk_client_reset_to_move(client, now_ms))
+            zk_client_close(client);
     }
 }
 
@@ -293,7 +304,7 @@ static void on_connection(uv_stream_t *stream, int status)
 
 void zk_port_free_if_closed(struct zk_port *port)
 {
-    if (!port->closing || port->handles > 0 || port->check || port->renewal || port->count > 0)
+    if (port->stage != PORT_CLOSED || port->handles > 0 || port->check || port->renewal || port->count > 0)
         return;
     output_free(&port->common.scratch);
     watches_free(port->common.watches);
@@ -318,16 +329,36 @@ static void on_port_closed(uv_handle_t *handle)
     count_closed(handle->data);
 }
 
+static void close_listeners(struct zk_port *port)
+{
+    while (port->listener_count > 0)
+        uv_close((uv_handle_t *)&port->listeners[--port->listener_count].socket, on_listener_closed);
+}
+
+void zk_port_drain(struct zk_port *port)
+{
+    struct zk_client *client, *next;
+    assert(port->stage == PORT_SERVING);
+    close_listeners(port);
+    DL_FOREACH_SAFE(port->clients, client, next)
+    zk_client_drain(client);
+    port->stage = PORT_DRAINING;
+}
+
+bool zk_port_has_clients(const struct zk_port *port)
+{
+    return port->clients != NULL;
+}
+
 void zk_port_close(struct zk_port *port)
 {
     if (!port)
         return;
-    port->closing = true;
+    port->stage = PORT_CLOSED;
     zk_port_send_away(port);
     while (port->leaving)
         let_leave(port);
-    for (size_t i = 0; i < port->listener_count; i++)
-        uv_close((uv_handle_t *)&port->listeners[i].socket, on_listener_closed);
+    close_listeners(port);
     uv_close((uv_handle_t *)&port->tick, on_port_closed);
     uv_close((uv_handle_t *)&port->idle, on_port_closed);
     uv_close((uv_handle_t *)&port->poll, on_port_closed);

@@ -20,6 +20,7 @@ enum {
     PORT_CLIENT_REQUESTS = 32,     /* requests of one client before the next client is served */
     PORT_TICK_MS = 100,            /* the interval at which leases and deadlines are looked at */
     PORT_PATIENCE_MS = 10000,      /* how long a client may take to send its connect request, or to hang up */
+    PORT_LINGER_MS = 500,          /* how long a client of a draining port may take to hang up */
     PORT_LISTENERS = 2,
 };
 
@@ -57,11 +58,22 @@ void zk_port_limit_memory(struct zk_port *port, uint64_t bytes);
 void zk_port_level(struct zk_port *port);
 /* Closes the connections that have or want a session, except read-only ones, so that they go to another replica. */
 void zk_port_send_away(struct zk_port *port);
+/* Keeps rule 6 of lease.h. Call it at every tick while the replica has no leader. */
+void zk_port_lacks_leader(struct zk_port *port);
+
+enum zk_outlook {
+    ZK_OUTLOOK_WAIT,      /* The clients may wait as long as their leases last. */
+    ZK_OUTLOOK_NO_LEADER, /* Rule 6 of lease.h applies too. */
+    ZK_OUTLOOK_DOWN,      /* No client should wait, not even a new one. */
+};
 /*
- * Resets the connections whose lease has run out, and frees nothing. Another thread may call it while the loop's thread
- * is held in a wait for the disk.
+ * Resets the connections that should wait no longer, and frees nothing. Another thread may call it while the loop's
+ * thread is held in a wait for the disk.
  */
-void zk_port_stand_in(struct zk_port *port);
+void zk_port_stand_in(struct zk_port *port, enum zk_outlook outlook);
+/* Stops listening, and ignores later requests. Each connection ends when its earlier requests are answered. */
+void zk_port_drain(struct zk_port *port);
+bool zk_port_has_clients(const struct zk_port *port);
 /* Closes all connections and listeners. The loop must run once more to free the port. NULL is allowed. */
 void zk_port_close(struct zk_port *port);
 size_t zk_port_capacity(const struct zk_port *port); /* the maximum number of connections */

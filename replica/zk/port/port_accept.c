@@ -117,7 +117,7 @@ static void on_renewal_done(uv_work_t *work, int status)
     struct zk_port *port = renewal->port;
     (void)status;
     port->renewal = NULL;
-    if (!port->closing) {
+    if (port->stage != PORT_CLOSED) {
         tell_result(renewal);
         if (release_clients(renewal, port->renewals))
             begin_renewal(port, renewal->tls);

@@ -98,9 +98,15 @@ void zk_client_rest(struct zk_client *client)
     zk_client_set_active(client, false);
 }
 
+static bool is_draining(const struct zk_client *client)
+{
+    return client->port->stage == PORT_DRAINING;
+}
+
 static void set_patience(struct zk_client *client)
 {
-    client->give_up_ms = uv_now(client->socket.loop) + PORT_PATIENCE_MS;
+    const bool lingers = is_draining(client) && client->state == ENDING;
+    client->give_up_ms = uv_now(client->socket.loop) + (lingers ? PORT_LINGER_MS : PORT_PATIENCE_MS);
     zk_client_set_active(client, !client->closing);
 }
 
@@ -300,6 +306,8 @@ static void take_frame(struct zk_client *client)
 
 static bool may_take(const struct zk_client *client)
 {
+    if (is_draining(client) && client->queue.counts.received >= client->last_request)
+        return false;
     return !client->queue.ended && (client->state == GREETING || client->state == CONNECTED) &&
            !zk_queue_is_full(&client->queue);
 }
@@ -394,6 +402,8 @@ void zk_client_read(struct zk_client *client)
         zk_lease_hear(&client->lease, clock_boot_ms());
         client->holder.moved += (size_t)len;
         zk_client_set_active(client, true);
+        if (is_draining(client))
+            return;
         if (client->tls)
             tls_link_keep(client->tls, port->input, (size_t)len);
         else
@@ -455,7 +465,7 @@ static void client_hang_up(struct zk_client *client)
 
 static bool is_done(const struct zk_client *client)
 {
-    return client->queue.ended ||
+    return client->queue.ended || (is_draining(client) && client->queue.count == 0) ||
            (client->hung_up && !client->shakes && (client->queue.count == 0 || client->state != CONNECTED));
 }
 
@@ -514,6 +524,19 @@ void zk_client_begin(struct zk_client *client)
 {
     set_patience(client);
     go_on_reading(client);
+}
+
+/* The requests that have arrived are still served, but no more than one full queue, so that the work ends soon. */
+void zk_client_drain(struct zk_client *client)
+{
+    if (client->state != CONNECTED) {
+        zk_client_close(client);
+        return;
+    }
+    client->last_request = client->queue.counts.received - client->queue.count + LIMIT_CLIENT_REQUESTS;
+    zk_client_schedule(client);
+    if (client->reading)
+        zk_client_read(client);
 }
 
 /* --- for the host --- */

@@ -63,7 +63,8 @@ struct zk_client {
     enum client_state state;
     struct holder holder;
     struct zk_lease lease;
-    uint64_t replies; /* queue.counts.answered, as far as the lease knows */
+    uint64_t replies;      /* queue.counts.answered, as far as the lease knows */
+    uint64_t last_request; /* in PORT_DRAINING: the limit for queue.counts.received */
     bool in_line, shakes, syncs, active, reading, writing, hung_up, closing;
     bool is_stranger;
     bool awaits_check;     /* The client is in port.unchecked, or its token is being checked. */
@@ -95,6 +96,8 @@ struct zk_listener {
     bool accepts_later;
 };
 
+enum port_stage { PORT_SERVING, PORT_DRAINING, PORT_CLOSED }; /* A port never goes back. */
+
 struct zk_port {
     struct zk_common common;
     struct port_memory memory;
@@ -118,7 +121,7 @@ struct zk_port {
     struct renewal *renewal;     /* the look at the certificate files that a thread is doing, or NULL */
     uint64_t renewals;           /* the number of such looks that have begun */
     struct abandoned *abandoned; /* SASL exchanges of closed clients, which a thread has yet to end */
-    bool closing;
+    enum port_stage stage;
     bool reports_soon;     /* Some output waits for a report that must not wait for the tick. */
     unsigned handles;      /* the port's own open libuv handles */
     char input[64 * 1024]; /* the read buffer that all clients share */
@@ -157,6 +160,8 @@ void zk_client_read_tls(struct zk_client *client);
  * may close together.
  */
 void zk_client_close(struct zk_client *client);
+/* Prepares the client for PORT_DRAINING, or closes a client that has no session. */
+void zk_client_drain(struct zk_client *client);
 /* Does one step of that cleanup. Returns true when the cleanup is finished. */
 bool zk_client_leave(struct zk_client *client);
 /* A client is active from any input or output until zk_client_rest, and also while it has a deadline. */
@@ -184,6 +189,8 @@ enum lease_check {
 };
 /* Call it at every tick for a connected client. `now_ms` is that of clock_boot_ms. */
 enum lease_check zk_client_check_lease(struct zk_client *client, uint64_t now_ms);
+/* Keeps rule 6 of lease.h. Returns true if the connection has been reset, and the caller then closes the client. */
+bool zk_client_reset_to_move(struct zk_client *client, uint64_t now_ms);
 
 /* --- port_memory.c --- */
 

@@ -68,6 +68,12 @@ static bool must_end(const struct zk_client *client, uint64_t now_ms)
     return zk_lease_ends_connection(&client->lease, now_ms);
 }
 
+static void reset_unconfirmed(struct zk_client *client)
+{
+    refusal_log(&client->queue, "closing the connection, because no leader has confirmed the session in time");
+    port_socket_reset(&client->socket); /* An orderly end would come behind data that keeps the client trusting. */
+}
+
 enum lease_check zk_client_check_lease(struct zk_client *client, uint64_t now_ms)
 {
     /* It is the replica that makes such a client wait, so the wait must not cost the client its session. */
@@ -75,20 +81,43 @@ enum lease_check zk_client_check_lease(struct zk_client *client, uint64_t now_ms
         zk_lease_hear(&client->lease, now_ms);
     if (!must_end(client, now_ms))
         return is_unread(client) || zk_lease_is_unconfirmed(&client->lease) ? LEASE_RUNS : LEASE_RESTS;
-    refusal_log(&client->queue, "closing the connection, because no leader has confirmed the session in time");
-    port_socket_reset(&client->socket); /* An orderly end would come behind data that keeps the client trusting. */
+    reset_unconfirmed(client);
     return LEASE_ENDED;
 }
 
-void zk_port_stand_in(struct zk_port *port)
+/* The next look may be a tick away. */
+static bool must_move(const struct zk_client *client, uint64_t now_ms)
+{
+    return client->state == CONNECTED && zk_lease_needs_move(&client->lease, now_ms + PORT_TICK_MS);
+}
+
+bool zk_client_reset_to_move(struct zk_client *client, uint64_t now_ms)
+{
+    if (!must_move(client, now_ms))
+        return false;
+    reset_unconfirmed(client);
+    return true;
+}
+
+static void check_lease_for_loop(struct zk_client *client, uint64_t now_ms)
+{
+    if (client->state != CONNECTED || !zk_lease_has_run_out(&client->lease, now_ms))
+        return;
+    if (port_socket_has_input(&client->socket))
+        zk_lease_hear(&client->lease, now_ms);
+    if (must_end(client, now_ms))
+        port_socket_reset(&client->socket);
+}
+
+void zk_port_stand_in(struct zk_port *port, enum zk_outlook outlook)
 {
     const uint64_t now_ms = clock_boot_ms();
     for (struct zk_client *client = port->clients; client; client = client->next) {
-        if (client->state != CONNECTED || !zk_lease_has_run_out(&client->lease, now_ms))
-            continue;
-        if (port_socket_has_input(&client->socket))
-            zk_lease_hear(&client->lease, now_ms);
-        if (must_end(client, now_ms))
+        if (outlook == ZK_OUTLOOK_DOWN || (outlook == ZK_OUTLOOK_NO_LEADER && must_move(client, now_ms)))
             port_socket_reset(&client->socket);
+        else
+            check_lease_for_loop(client, now_ms);
     }
+    for (size_t i = 0; outlook == ZK_OUTLOOK_DOWN && i < port->listener_count; i++)
+        port_socket_refuse_waiting(&port->listeners[i].socket);
 }

@@ -43,7 +43,7 @@ static void update_room(struct zk_port *port)
     port->common.room = working >= plenty                            ? ZK_ROOM_NONE
                         : working + held[HOLDING_FOR_ROOM] >= plenty ? ZK_ROOM_SHORT
                                                                      : ZK_ROOM_PLENTY;
-    if (!had_room && zk_port_has_room_to_give(port) && !port->closing)
+    if (!had_room && zk_port_has_room_to_give(port) && port->stage != PORT_CLOSED)
         port->common.host->wake(port->common.host->arg);
 }
 

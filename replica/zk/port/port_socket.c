@@ -62,3 +62,13 @@ void port_socket_reset(const uv_tcp_t *socket)
     if (connect(descriptor_of(socket), &nowhere, sizeof nowhere) != 0)
         shutdown(descriptor_of(socket), SHUT_RDWR);
 }
+
+void port_socket_refuse_waiting(const uv_tcp_t *listener)
+{
+    for (int i = 0; i < PORT_TURN_READS; i++) {
+        const int fd = accept(descriptor_of(listener), NULL, NULL);
+        if (fd < 0)
+            return;
+        close(fd);
+    }
+}

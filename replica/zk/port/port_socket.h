@@ -17,5 +17,7 @@ bool port_socket_has_input(const uv_tcp_t *socket);
 size_t port_socket_unacknowledged(const uv_tcp_t *socket);
 /* Ends the connection at once, and drops what is unsent. The socket must still be closed. */
 void port_socket_reset(const uv_tcp_t *socket);
+/* Closes up to PORT_TURN_READS connections that wait to be accepted. It does not use the loop. */
+void port_socket_refuse_waiting(const uv_tcp_t *listener);
 
 #endif

@@ -70,6 +70,7 @@ check "a malformed request gets 400" test "$(exchange 'GET / HTTP/x')" == 400
 check "headers that do not end within 80 KiB get 400" test "$(exchange "$(headers 81920)")" == 400
 check "an unknown method gets 405" test "$(status / -X FETCH)" == 405
 check "an unknown path gets 404" test "$(status /etc/passwd)" == 404
+check "OPTIONS, which HAProxy sends, is answered" test "$(status /ready -X OPTIONS --http1.0)" == 200
 check "a POST gets 405" test "$(status / -d x)" == 405
 check "the port survives a request that is not HTTP" eval '
     exec 3<>"/dev/tcp/127.0.0.1/$http" && head -c 100000 /dev/zero >&3; exec 3>&-; [[ $(status /health) == 200 ]]'
