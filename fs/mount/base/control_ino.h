@@ -7,6 +7,7 @@
 #include <fuse_lowlevel.h>
 #include <stdbool.h>
 
+/* The kernel keeps these numbers across a reload, so a new file comes last. */
 enum control {
     CONTROL_NONE,
     CONTROL_DIRECTORY, /* .pact itself */
