@@ -2,7 +2,8 @@
 """Checks that what a reload passes on has the layout that tests/released/handover-N.txt records for HANDOVER_FORMAT N.
 
 The layout is read from the compiler's debugging information. It has names, types and lengths, and so is the same on all
-processors. With --write, the script records today's layout, unless a release has that format.
+processors. With --write, the script records today's layout. If a release has that format, the layout may only gain definitions,
+sections of the checkpoint, and bits of a handle.
 """
 import difflib
 import os
@@ -13,7 +14,8 @@ import tempfile
 
 from libraries import ROOT, product_sources
 
-ROOTS = r'handover|handover_handle_bit|version_store|inheritance|inherited_fd|control_word|range|carried_\w+'
+ROOTS = r'handover|handover_handle_bit|version_store|inheritance|inherited_fd|control_word|range|checkpoint_section|carried_\w+'
+EXTENSIBLE = ('enum checkpoint_section', 'enum handover_handle_bit')
 KEYWORDS = {'structure_type': 'struct', 'union_type': 'union', 'enumeration_type': 'enum'}
 
 
@@ -72,18 +74,32 @@ def todays_layout(sources):
     return ''.join(f'{name}\n' + ''.join(f'    {part}\n' for part in parts) for name, parts in sorted(layout.items()))
 
 
+def definitions_of(layout):
+    blocks = (block.splitlines() for block in re.findall(r'^\S.*\n(?: .*\n)*', layout, re.M))
+    return {name: [part for part in parts if 'SECTION_END' not in part] for name, *parts in blocks}
+
+
+def find_changed(released, layout):
+    """Returns the names of the released definitions that today's layout does not keep."""
+    today = definitions_of(layout)
+    return [name for name, parts in definitions_of(released).items()
+            if parts != today.get(name, [])[:len(parts) if name in EXTENSIBLE else None]]
+
+
 def main():
     sources = product_sources()
     number = re.search(r'HANDOVER_FORMAT = (\d+)', sources['fs/mount/base/handover.h'])[1]
     name, layout = f'tests/released/handover-{number}.txt', todays_layout(sources)
     last = (ROOT / 'tests/released/last').read_text().strip()
     released = subprocess.run(['git', 'show', f'{last}:{name}'], cwd=ROOT, check=False, capture_output=True, text=True).stdout
-    if '--write' in sys.argv and not released:
+    changed = find_changed(released, layout)
+    if '--write' in sys.argv and not changed:
         (ROOT / name).write_text(layout)
-    recorded = released or (ROOT / name).read_text()
+    recorded = released if changed else (ROOT / name).read_text()
     if layout != recorded:
         print(*difflib.unified_diff(recorded.splitlines(), layout.splitlines(), name, 'today', lineterm=''), sep='\n')
-        sys.exit('The layout has changed; see "A field of the handover" in CONTRIBUTING.md.')
+        problem = f'A release has another {", ".join(changed)}' if changed else 'The layout is not recorded'
+        sys.exit(f'{problem}; see "State that outlasts a reload" in CONTRIBUTING.md.')
 
 
 main()

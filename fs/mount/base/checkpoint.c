@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 #include <uthash.h>
 
@@ -21,36 +20,100 @@ struct stored_content {
     UT_hash_handle hh; /* A writer's key is `data`, and a reader's is `number`. */
 };
 
+enum { STREAM_BUFFER_BYTES = 64 * KIB };
+
 struct checkpoint {
+    int fd;
+    off_t offset; /* Where the stream goes on. All series share the descriptor, so its own offset is not used. */
+    bool writes;
     FILE *file;
     uint64_t bytes;
     int error;
     struct stored_content *contents;
+    struct checkpoint *sections[SECTION_END];
+    char buffer[STREAM_BUFFER_BYTES];
 };
 
-static struct checkpoint *begin_stream(int fd, const char *mode)
+/* Section N begins at N times this offset. The holes in between take no memory, and read as the ends of lists. */
+#define SECTION_SPACING ((off_t)1 << 30)
+static_assert(LIMIT_CHECKPOINT_BYTES <= SECTION_SPACING, "a series must end before the next section");
+
+/* A section behind the end of the file reads like one in a hole. */
+static ssize_t read_series(void *cookie, char *to, size_t len)
 {
-    const int copy = lseek(fd, 0, SEEK_SET) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    if (copy < 0)
-        return NULL;
+    struct checkpoint *checkpoint = cookie;
+    const ssize_t got = pread(checkpoint->fd, to, len, checkpoint->offset);
+    if (got == 0 && checkpoint->offset >= SECTION_SPACING) {
+        memset(to, 0, len);
+        return (ssize_t)len;
+    }
+    if (got > 0)
+        checkpoint->offset += got;
+    return got;
+}
+
+static ssize_t write_series(void *cookie, const char *at, size_t len)
+{
+    struct checkpoint *checkpoint = cookie;
+    for (size_t done = 0; done < len;) {
+        const ssize_t put = pwrite(checkpoint->fd, at + done, len - done, checkpoint->offset);
+        if (put < 0) {
+            checkpoint->error = errno;
+            return 0;
+        }
+        done += (size_t)put;
+        checkpoint->offset += put;
+    }
+    return (ssize_t)len;
+}
+
+static struct checkpoint *begin_series(int fd, off_t offset, bool writes)
+{
+    const cookie_io_functions_t functions = {.read = read_series, .write = write_series};
     struct checkpoint *checkpoint = mem_new(sizeof *checkpoint);
-    checkpoint->file = mem_check(fdopen(copy, mode));
+    checkpoint->fd = fd;
+    checkpoint->offset = offset;
+    checkpoint->writes = writes;
+    checkpoint->file = mem_check(fopencookie(checkpoint, writes ? "w" : "r", functions));
+    setvbuf(checkpoint->file, checkpoint->buffer, _IOFBF, sizeof checkpoint->buffer);
     return checkpoint;
 }
 
 struct checkpoint *checkpoint_create(int fd)
 {
-    return ftruncate(fd, 0) ? NULL : begin_stream(fd, "w");
+    return ftruncate(fd, 0) ? NULL : begin_series(fd, 0, true);
 }
 
 struct checkpoint *checkpoint_open(int fd)
 {
-    return begin_stream(fd, "r");
+    return begin_series(fd, 0, false);
+}
+
+struct checkpoint *checkpoint_section(struct checkpoint *checkpoint, enum checkpoint_section section)
+{
+    assert(section > 0 && section < SECTION_END);
+    if (!checkpoint->sections[section])
+        checkpoint->sections[section] = begin_series(checkpoint->fd, section * SECTION_SPACING, checkpoint->writes);
+    return checkpoint->sections[section];
+}
+
+int checkpoint_flush(struct checkpoint *checkpoint)
+{
+    if (checkpoint->writes)
+        fflush(checkpoint->file);
+    for (size_t i = 0; i < SECTION_END && !checkpoint->error; i++)
+        if (checkpoint->sections[i])
+            checkpoint->error = checkpoint_flush(checkpoint->sections[i]);
+    return checkpoint->error;
 }
 
 int checkpoint_close(struct checkpoint *checkpoint)
 {
-    const int error = fclose(checkpoint->file) ? errno : checkpoint->error;
+    const int error = checkpoint_flush(checkpoint);
+    fclose(checkpoint->file);
+    for (size_t i = 0; i < SECTION_END; i++)
+        if (checkpoint->sections[i])
+            checkpoint_close(checkpoint->sections[i]);
     struct stored_content *content = checkpoint->contents;
     HASH_CLEAR(hh, checkpoint->contents);
     for (struct stored_content *next; content; content = next) {

@@ -3,7 +3,11 @@
  * The handover is kept up to date all the time, so it has only what is cheap. The checkpoint has the rest, such as
  * buffers and the content of removed files. It is a series of records in a memory file of the supervisor. Each module
  * reads its records in the order in which it has put them. That order, and each structure named carried_*, is a part
- * of HANDOVER_FORMAT. */
+ * of HANDOVER_FORMAT.
+ *
+ * That main series is frozen. New state goes into a *section*, which is a further series with a number. A program
+ * ignores the sections that it does not know, and reads a missing section as empty lists. So a new section needs no new
+ * format, and a reload works in both directions. */
 #ifndef PACT_CHECKPOINT_H
 #define PACT_CHECKPOINT_H
 
@@ -11,11 +15,22 @@
 
 struct checkpoint;
 
-/* These two borrow the descriptor, and return NULL with errno if they fail. checkpoint_create empties the file. */
+/* A new section gets the next number. The records of a released section never change. */
+enum checkpoint_section {
+    SECTION_VIEW = 1,
+    SECTION_END,
+};
+
+/* These two borrow the descriptor until the close. checkpoint_create empties the file, or returns NULL with errno. */
 struct checkpoint *checkpoint_create(int fd);
 struct checkpoint *checkpoint_open(int fd);
-/* Frees the checkpoint, but leaves the file. Returns 0, or the errno of the first put that has failed. That is EFBIG
- * beyond LIMIT_CHECKPOINT_BYTES. */
+/* Returns a section for the puts or gets below. It belongs to the checkpoint, and has its own position, so its records
+ * can be put between those of other series. A section must begin with a list. */
+struct checkpoint *checkpoint_section(struct checkpoint *checkpoint, enum checkpoint_section section);
+/* Writes what was put. Returns 0, or the errno of a put that has failed, also in a section. That is EFBIG if a series
+ * exceeds LIMIT_CHECKPOINT_BYTES. */
+int checkpoint_flush(struct checkpoint *checkpoint);
+/* Works like checkpoint_flush, and frees the checkpoint. The file stays. */
 int checkpoint_close(struct checkpoint *checkpoint);
 /* Gives the file's memory back. */
 void checkpoint_discard(int fd);

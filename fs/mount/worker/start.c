@@ -225,12 +225,6 @@ static int open_saved_file(struct serving *serving, char *text, size_t text_len)
     return code;
 }
 
-static int open_checkpoint(struct serving *serving, char *text, size_t text_len)
-{
-    serving->checkpoint = checkpoint_open(serving->options->checkpoint);
-    return serving->checkpoint ? ERR_OK : error_say(ERR_IO, text, text_len, "cannot take over: %s", strerror(errno));
-}
-
 static bool is_initialized(struct serving *serving)
 {
     return serving->replays_init || atomic_load(&serving->init_answered);
@@ -404,7 +398,7 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     bool left = handover_left(options->handover);
     uint64_t session = atomic_load(&options->handover->client.session);
     if (code == ERR_OK && atomic_load(&options->handover->has_checkpoint))
-        code = open_checkpoint(serving, text, text_len);
+        serving->checkpoint = checkpoint_open(options->checkpoint);
     if (code == ERR_OK && options->cache_file)
         code = open_saved_file(serving, text, text_len);
     if (code == ERR_OK && !left)
