@@ -222,8 +222,7 @@ void world_free_file(struct file *file)
     file->written = NULL;
 }
 
-/* Closes all descriptors as a killed worker does: the bookmarks stay as they are. */
-static void drop_machine(void)
+void world_drop_machine(void)
 {
     for (struct fd *fd = world.fds; fd < world.fds + FDS; fd++) {
         const struct bookmark left = fd->bookmark;
@@ -253,7 +252,7 @@ void world_replace_worker(void)
         modes[i] = (struct open_mode){.opener = old->opener, .reads = old->reads, .writes = old->writes};
         files[i] = old->file->owner;
     }
-    drop_machine();
+    world_drop_machine();
     for (size_t i = 0; i < FDS; i++) {
         struct fd *fd = &world.fds[i];
         if (files[i])
@@ -291,7 +290,7 @@ int world_begin(void **unused)
 int world_end(void **unused)
 {
     (void)unused;
-    drop_machine();
+    world_drop_machine();
     for (struct file *file = world.files; file < world.files + FILES; file++)
         data_unref(file->tree.data);
     return 0;

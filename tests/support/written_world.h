@@ -92,6 +92,8 @@ struct call *world_settle(struct file *file, int32_t pid);
 void world_pass(uint64_t ms, bool reachable);
 void world_set_session(uint64_t session);
 void world_free_file(struct file *file);
+/* Closes all descriptors as a killed worker does: the bookmarks stay as they are. */
+void world_drop_machine(void);
 /* Drops the machine as a killed worker does, and restores the descriptors from their bookmarks. */
 void world_replace_worker(void);
 /* These two are cmocka's setup and teardown. Each file begins with eight dots. */

@@ -1,7 +1,9 @@
-/* Gives the state machine of open files random inputs, which must keep its invariants. */
+/* Gives the state machine of open files random inputs, which must keep its invariants. A reload between two inputs must
+ * change nothing. */
 #include <stdlib.h>
 
 #include "tests/support/seed.h"
+#include "tests/support/written_reload.h"
 #include "tests/support/written_world.h"
 
 static uint64_t pick(uint64_t below)
@@ -284,7 +286,8 @@ static void drain(void)
 /* SEED=N begins with the seed of an earlier run. */
 static void random_inputs_keep_the_invariants(void **unused)
 {
-    enum { INPUTS = 400 };
+    enum { INPUTS = 400, INPUTS_PER_RELOAD = 8 };
+    uint64_t reloads = 0;
     const char *given = getenv("SEED");
     const uint64_t first = given ? strtoull(given, NULL, 10) : first_seed();
     const uint64_t runs = getenv("PACT_SOAK") ? 200000 : 2000;
@@ -292,11 +295,16 @@ static void random_inputs_keep_the_invariants(void **unused)
     for (uint64_t seed = first; seed < first + runs; seed++) {
         world_begin(unused);
         world.random = seed * 0x9e3779b97f4a7c15u;
-        for (unsigned i = 0; i < INPUTS; i++)
+        for (unsigned i = 0; i < INPUTS; i++) {
             give_any_input();
+            if (!pick(INPUTS_PER_RELOAD))
+                reloads += world_reload(pick(INTERVAL_MS));
+        }
         drain();
         world_end(unused);
     }
+    print_message("%llu reloads\n", (unsigned long long)reloads);
+    assert_true(reloads > runs);
 }
 
 int main(void)
