@@ -124,6 +124,8 @@ int client_open(const struct client_options *options, struct client **client, ch
 {
     int code = client_new(options, client, text, text_len);
     if (code != ERR_OK) {
+        struct client_hint hint = options->hint;
+        client_hint_clear(&hint);
         state_free(options->saved);
         return code;
     }

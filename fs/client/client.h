@@ -17,6 +17,7 @@
 #include "proto/net/link/link.h"
 #include "replica/state/state.h"
 #include "replica/state/view.h"
+#include "replica/view/held.h"
 
 struct client;
 
@@ -60,6 +61,19 @@ struct client_events {
     void (*progress)(void *arg, uint64_t nodes, uint64_t of);
 };
 
+/* A new view that would need more subscriptions subscribes to the whole tree. That leaves room for later ones. */
+enum { CLIENT_LOAD_SUBSCRIPTIONS = LIMIT_SUBSCRIPTIONS / 2 };
+
+/* What a client before this one had. It is never shown, and only makes the first view cheaper. Each part may be empty.
+ */
+struct client_hint {
+    struct state *outline;         /* The first view subscribes to the same as this view. */
+    struct held_contents contents; /* The first view has these files' contents, and fetches only the changed ones. */
+    /* For each of client_options.known, the directory that had this file, or 0. The first view subscribes to those
+     * directories in place of their files. */
+    uint64_t *directories;
+};
+
 struct client_options {
     const char *servers; /* HOST:PORT[,…] or inproc:NAME */
     struct link_keys keys;
@@ -81,7 +95,8 @@ struct client_options {
     size_t known_count;
     const uint64_t *open; /* those of them whose content the first view must have */
     size_t open_count;
-    uint64_t missed_since; /* the zxid up to which that client has told of changes; or 0 */
+    struct client_hint hint; /* The client takes it over, also if it cannot be opened. */
+    uint64_t missed_since;   /* the zxid up to which that client has told of changes; or 0 */
     /* Paths, from the view's directory, below which the view has everything. Each follows whatever gets that name, and
      * need not exist. Ends with NULL. NULL: none. */
     const char *const *keep;

@@ -4,7 +4,8 @@
  * has come, the new view may show that more is needed: a kept path leads elsewhere, or a file has come without its
  * content. The client then asks again. When nothing more is needed, the new view takes the old one's place.
  *
- * Content that has not changed is not sent again: the new view shares it with the old one. */
+ * Content that has not changed is not sent again: the new view shares it with the old one. For the first view, the
+ * hint of the previous client stands in for the old view. */
 #include <stdlib.h>
 
 #include "fs/client/client_internal.h"
@@ -13,7 +14,21 @@
 
 /* A tree that changes faster than it is loaded must not keep the new view back for ever. */
 enum { LOAD_ROUNDS = 256 };
-enum { HELD_LEAST_BYTES = 64 }; /* Less content is not worth naming. */
+
+static bool is_first_load(const struct client *client)
+{
+    return state_zxid(client->tree.state) == 0;
+}
+
+static const struct state *old_view(const struct client *client)
+{
+    return is_first_load(client) && client->view.hint.outline != NULL ? client->view.hint.outline : client->tree.state;
+}
+
+static const struct held_contents *old_contents(const struct client *client)
+{
+    return is_first_load(client) ? &client->view.hint.contents : &client->view.held;
+}
 
 /* --- the first round --- */
 
@@ -48,49 +63,71 @@ static void append_asks(struct asks *to, const struct asks *from)
         to->list[to->count++] = from->list[i];
 }
 
+/* Returns whether the outline's own requests bring this znode, and a directory's names. Below a kept path, they do so
+ * through that path. */
+static bool is_in_outline(const struct client_view *view, uint64_t id)
+{
+    const struct node *node = view->hint.outline != NULL ? state_node(view->hint.outline, id) : NULL;
+    return node != NULL && !node_is_partial(node);
+}
+
+/* Subscribes to what the previous client was told of. */
+static void ask_for_known(const struct client_view *view, struct asks *asks)
+{
+    const uint64_t *directories = view->hint.directories;
+    uint64_t *ids = mem_array(view->known_count + 1, sizeof *ids);
+    size_t count = 0;
+    for (size_t i = 0; i < view->known_count; i++) {
+        const uint64_t id = directories != NULL && directories[i] != 0 ? directories[i] : view->known[i];
+        if (!is_in_outline(view, view->known[i]) && !is_in_outline(view, id))
+            ids[count++] = id;
+    }
+    qsort(ids, count, sizeof *ids, number_compare);
+    for (size_t i = 0; i < count; i++)
+        if (i == 0 || ids[i] != ids[i - 1])
+            asks_add(asks, SUBSCRIBE_NAMES, ids[i], "");
+    free(ids);
+}
+
 /* Collects the subscriptions for a new link. A directory below a kept path may have been moved away meanwhile, so it
- * gets its own subscription if there is room. Those subscriptions come after the kept paths, so the replica lists no
- * directory twice. */
-static void find_asks(struct client *client, struct asks *asks)
+ * gets its own subscription if there is room. Those subscriptions and the known znodes come after the kept paths, so
+ * the replica sends nothing twice. */
+static void find_asks(struct client *client, const struct state *state, struct asks *asks)
 {
     struct client_view *view = &client->view;
-    const struct state *state = client->tree.state;
     const struct node *node;
-    struct asks kept = {0}, below = {0};
+    struct asks kept = {0}, known = {0}, below = {0};
+    asks->count = 0;
     keeps_begin(view->keeps, state, &kept);
-    for (size_t i = 0; i < view->known_count && state_zxid(state) == 0; i++)
-        asks_add(asks, SUBSCRIBE_NAMES, view->known[i], "");
+    if (is_first_load(client))
+        ask_for_known(view, &known);
     for (uint64_t cursor = 0; state_is_view(state) && (node = state_each_name(state, &cursor)) != NULL;)
         ask_for_node(is_listed_by_keep(view, state, node) ? &below : asks, state, node);
-    view->all = (state_zxid(state) > 0 && !state_is_view(state)) || asks->count > LIMIT_SUBSCRIPTIONS / 2;
+    view->all =
+        (state_zxid(state) > 0 && !state_is_view(state)) || asks->count + known.count > CLIENT_LOAD_SUBSCRIPTIONS;
     if (view->all) {
-        asks->count = 0;
+        asks->count = known.count = 0;
         asks_add(asks, SUBSCRIBE_ALL, ROOT_ID, "");
     }
     append_asks(asks, &kept);
-    if (!view->all && asks->count + below.count <= LIMIT_SUBSCRIPTIONS / 2)
+    append_asks(asks, &known);
+    if (!view->all && asks->count + below.count <= CLIENT_LOAD_SUBSCRIPTIONS)
         append_asks(asks, &below);
     free(kept.list);
+    free(known.list);
     free(below.list);
 }
 
-/* Lists the files whose content the old view has, the large ones first. `ids` has room for LIMIT_HELD_FILES. */
-static size_t find_held(const struct state *old, uint64_t *ids)
+/* A hint must not be the reason for which the whole tree is loaded. */
+static void find_first_round(struct client *client, struct asks *asks)
 {
-    const struct node *node;
-    struct node_stat stat;
-    size_t count = 0;
-    for (int large = 1; large >= 0; large--) {
-        for (uint64_t cursor = 0; count < LIMIT_HELD_FILES && (node = state_each_node(old, &cursor)) != NULL;) {
-            if (node_has_names(node) || node_is_large_file(node) != large || data_is_absent(node_data(node)) ||
-                data_size(node_data(node)) < HELD_LEAST_BYTES)
-                continue;
-            node_stat(node, &stat);
-            if (!stat.withheld)
-                ids[count++] = stat.id;
-        }
-    }
-    return count;
+    struct client_view *view = &client->view;
+    find_asks(client, old_view(client), asks);
+    if (!view->all || view->hint.outline == NULL)
+        return;
+    state_free(view->hint.outline);
+    view->hint.outline = NULL;
+    find_asks(client, old_view(client), asks);
 }
 
 /* Sends a round of subscribe requests. The last one is numbered, so its answer marks the end of the round. The caller
@@ -100,11 +137,13 @@ static void send_round(struct client *client, struct asks *asks, enum subscripti
     struct client_view *view = &client->view;
     asks_add(asks, kind, id, "");
     asks->list[asks->count - 1].number = view->last_number = ++view->asked;
-    const struct state *old = client->tree.state;
-    uint64_t *held = mem_alloc(LIMIT_HELD_FILES * sizeof *held);
-    const size_t count = view->rounds == 0 ? find_held(old, held) : 0;
+    const struct held_contents *old = old_contents(client);
+    const size_t count = view->rounds == 0 ? old->count : 0;
+    uint64_t *held = mem_array(count + 1, sizeof *held);
+    for (size_t i = 0; i < count; i++)
+        held[i] = old->list[i].id;
     client_view_send_with(client, asks->list, asks->count,
-                          (struct message_subscribe){.held = held, .held_count = count, .held_zxid = state_zxid(old)});
+                          (struct message_subscribe){.held = held, .held_count = count, .held_zxid = old->zxid});
     free(held);
 }
 
@@ -127,7 +166,8 @@ void client_view_begin(struct client *client, bool knows_content)
     view->loading = view_new();
     view->rounds = 0;
     view->installed = 0;
-    find_asks(client, &asks);
+    view->held = held_collect(client->tree.state);
+    find_first_round(client, &asks);
     mutex_lock(&client->mutex);
     view->can_fetch = view->can_spare = false; /* The loading relies on answers in order. */
     for (struct subscribe_wait *wait = view->waits; wait != NULL; wait = wait->next) {
@@ -153,8 +193,10 @@ static bool had_content(const struct client *client, uint64_t id)
 {
     const struct client_view *view = &client->view;
     const struct node *old = state_node(client->tree.state, id);
-    if (state_zxid(client->tree.state) > 0)
+    if (!is_first_load(client))
         return old != NULL && !data_is_absent(node_data(old));
+    if (held_find(&view->hint.contents, id) != NULL)
+        return true;
     return view->open_count > 0 && bsearch(&id, view->open, view->open_count, sizeof id, number_compare) != NULL;
 }
 
@@ -163,7 +205,7 @@ static bool had_content(const struct client *client, uint64_t id)
  * grants, or has become unreadable, may be open, and still readable by another name. */
 static void ask_for_lost(const struct client *client, struct asks *asks)
 {
-    const struct state *old = client->tree.state;
+    const struct state *old = old_view(client);
     const struct node *node;
     for (uint64_t cursor = 0;
          asks->count < LIMIT_SUBSCRIPTIONS / 4 && (node = state_each_name(old, &cursor)) != NULL;) {
@@ -175,6 +217,20 @@ static void ask_for_lost(const struct client *client, struct asks *asks)
     }
 }
 
+/* Subscribes to the known files that their directories have not brought. The replica follows a file that has moved,
+ * but only if it still has the missed changes. */
+static void ask_for_moved(struct client_view *view, struct asks *asks)
+{
+    for (size_t i = 0; i < view->known_count; i++)
+        if (view->hint.directories[i] != 0 && state_node(view->loading, view->known[i]) == NULL)
+            asks_add(asks, SUBSCRIBE_NODE, view->known[i], "");
+    view->all = asks->count > CLIENT_LOAD_SUBSCRIPTIONS / 2;
+    if (view->all) {
+        asks->count = 0;
+        asks_add(asks, SUBSCRIBE_ALL, ROOT_ID, "");
+    }
+}
+
 /* Subscribes to whatever the new view still needs. Returns whether anything was needed. */
 static bool ask_for_more(struct client *client)
 {
@@ -183,7 +239,9 @@ static bool ask_for_more(struct client *client)
     struct asks asks = {0};
     if (++view->rounds > LOAD_ROUNDS)
         return false;
-    if (view->rounds == 1 && state_is_view(client->tree.state))
+    if (view->rounds == 1 && view->hint.directories != NULL && !view->all)
+        ask_for_moved(view, &asks);
+    if (view->rounds == 1 && state_is_view(old_view(client)))
         ask_for_lost(client, &asks);
     keeps_follow(view->keeps, view->loading, &asks);
     for (uint64_t cursor = 0;
@@ -206,7 +264,7 @@ int client_view_load(struct client *client, struct bytes records)
 {
     struct client_view *view = &client->view;
     const struct view_step *step = &view->step;
-    view->step.held = client->tree.state;
+    view->step.held = old_contents(client);
     const int code = view_install(view->loading, records, &view->step);
     view->step.held = NULL;
     if (code != ERR_OK)
@@ -218,6 +276,7 @@ int client_view_load(struct client *client, struct bytes records)
         return ERR_OK;
     struct state *loaded = view->loading;
     view->loading = NULL;
+    held_clear(&view->held);
     mutex_lock(&client->mutex);
     client_view_follow(view, loaded);
     mutex_unlock(&client->mutex);

@@ -70,6 +70,7 @@ void client_show(struct client *client, struct state *loaded)
         client->events.changing(client->events.arg);
     struct state *before = tree_exchange(&client->tree, loaded);
     client->view.is_saved = false;
+    client_hint_clear(&client->view.hint);
     if (client->events.replaced != NULL)
         client->events.replaced(client->events.arg);
     if (state_zxid(before) > 0 && client->events.resync != NULL)

@@ -16,9 +16,18 @@ enum { LISTING_STEP_BYTES = 4096 };
 
 /* --- opening --- */
 
+void client_hint_clear(struct client_hint *hint)
+{
+    state_free(hint->outline);
+    held_clear(&hint->contents);
+    free(hint->directories);
+    *hint = (struct client_hint){0};
+}
+
 void client_view_open(struct client *client, const struct client_options *options)
 {
     struct client_view *view = &client->view;
+    view->hint = options->hint;
     if (options->view == NULL)
         return;
     view->keeps = keeps_new(options->view, options->view_id, options->keep);
@@ -35,6 +44,7 @@ void client_view_open(struct client *client, const struct client_options *option
 void client_view_close(struct client *client)
 {
     client_view_stop(client);
+    client_hint_clear(&client->view.hint);
     keeps_free(client->view.keeps);
     free(client->view.known);
     free(client->view.open);
@@ -46,6 +56,7 @@ void client_view_stop(struct client *client)
 {
     state_free(client->view.loading);
     client->view.loading = NULL;
+    held_clear(&client->view.held);
     client->view.pending.len = 0;
     client->view.must_reload = false;
     missed_free(&client->view.missed);

@@ -27,10 +27,12 @@ struct client_view {
     uint64_t missed_since;
 
     /* Only the client thread uses these fields. */
-    struct state *loading; /* The view that is being loaded on a new link, or NULL. */
-    uint64_t last_number;  /* The number of the last subscribe request in the current round of loading. */
-    unsigned rounds;       /* How many rounds of requests the loading has taken. */
-    struct missed missed;  /* The changes between the old view and the new one. */
+    struct state *loading;     /* The view that is being loaded on a new link, or NULL. */
+    struct held_contents held; /* The contents of the old view, while `loading` is set. */
+    struct client_hint hint;   /* It is empty once the first tree is shown. */
+    uint64_t last_number;      /* The number of the last subscribe request in the current round of loading. */
+    unsigned rounds;           /* How many rounds of requests the loading has taken. */
+    struct missed missed;      /* The changes between the old view and the new one. */
     /* The client subscribes to the whole tree, because it uses too much of it or does not know which parts it uses. */
     bool all;
     bool is_saved;             /* The tree is still client_options.saved. */
@@ -53,6 +55,7 @@ struct client_view {
     bool knows_content; /* The replica can send a file without its content, as its ATTACHED message said. */
 };
 
+void client_hint_clear(struct client_hint *hint);
 void client_view_open(struct client *client, const struct client_options *options);
 void client_view_close(struct client *client); /* Call it after the client thread has ended, before tree_close. */
 /* Discards the view that is being loaded, and the unconfirmed unsubscribes, when the link has gone down. Only the

@@ -5,6 +5,7 @@
 #include "proto/base/memory.h"
 #include "replica/state/load/record_read.h"
 #include "replica/state/record.h"
+#include "replica/view/held.h"
 
 /* Applies a patch to the view's data `from`. The caller owns a reference to *data. */
 static int patch_data(const struct data *from, struct reader *in, struct data **data)
@@ -46,9 +47,11 @@ int view_read_node(const struct state *view, enum view_content content, const st
     }
     if (content == VIEW_DRAFTED)
         return step->body != NULL ? record_read_node_with(record, step->body, fresh, parent) : ERR_CORRUPT;
-    if (content == VIEW_HELD && step->held == NULL)
-        return ERR_CORRUPT;
-    const struct node *there = tree_entry(content == VIEW_HELD ? step->held : view, get_u64(in));
+    if (content == VIEW_HELD) {
+        struct data *held = step->held != NULL ? held_find(step->held, get_u64(in)) : NULL;
+        return held != NULL ? record_read_node_with(record, held, fresh, parent) : ERR_CORRUPT;
+    }
+    const struct node *there = tree_entry(view, get_u64(in));
     struct data *data = content == VIEW_ASSEMBLED ? view->view_pieces : there != NULL ? there->attr.data : NULL;
     /* The replica may not know yet that this view has dropped the content. */
     if (content == VIEW_ABSENT || data_is_absent(data))

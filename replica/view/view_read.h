@@ -11,11 +11,11 @@ struct view_step {
     struct data
         *body; /* The caller sets it to the body of the request that view_step_number names, or NULL. Borrowed. */
     struct leaving *leaving; /* The caller sets it if the mount ever unsubscribes (replica/view/leaving.h). Borrowed. */
-    const struct state *held;  /* The caller sets it to the old view while a new one is loaded, or to NULL. Borrowed. */
-    uint64_t last_id;          /* the file of a VIEW_LAST_CONTENT, or 0 */
-    struct data *last_content; /* counted */
-    struct changes changes;    /* cleared by each view_install */
-    bool answered;             /* `result` is set, and answers the session's request `number`. */
+    const struct held_contents *held; /* The caller sets it while a new view is loaded (held.h). Borrowed. */
+    uint64_t last_id;                 /* the file of a VIEW_LAST_CONTENT, or 0 */
+    struct data *last_content;        /* counted */
+    struct changes changes;           /* cleared by each view_install */
+    bool answered;                    /* `result` is set, and answers the session's request `number`. */
     uint64_t number;
     struct result result;
     uint64_t *answers; /* the numbers of the VIEW_ANSWER records */

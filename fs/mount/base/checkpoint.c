@@ -191,6 +191,24 @@ void *checkpoint_get_copy(struct checkpoint *checkpoint, size_t *len)
 
 /* --- contents and attributes --- */
 
+void checkpoint_put_content(struct checkpoint *checkpoint, const struct data *data)
+{
+    if (checkpoint->error)
+        return;
+    void *bytes = mem_alloc(data_size(data) + 1);
+    checkpoint_put(checkpoint, bytes, data_read(data, 0, bytes, data_size(data)));
+    free(bytes);
+}
+
+struct data *checkpoint_get_content(struct checkpoint *checkpoint)
+{
+    size_t len;
+    void *bytes = checkpoint_get_copy(checkpoint, &len);
+    struct data *data = data_new(bytes, len);
+    free(bytes);
+    return data;
+}
+
 void checkpoint_put_data(struct checkpoint *checkpoint, struct data *data)
 {
     struct stored_content *content;
@@ -205,22 +223,8 @@ void checkpoint_put_data(struct checkpoint *checkpoint, struct data *data)
     const struct carried_data record = {content ? content->number : 0, data_size(data), data_hash(data),
                                         data_is_absent(data)};
     checkpoint_put(checkpoint, &record, sizeof record);
-    if (!is_new || record.is_absent || checkpoint->error)
-        return;
-    void *bytes = mem_alloc(data_size(data) + 1);
-    checkpoint_put(checkpoint, bytes, data_read(data, 0, bytes, data_size(data)));
-    free(bytes);
-}
-
-static struct data *get_new_content(struct checkpoint *checkpoint, const struct carried_data *record)
-{
-    size_t len;
-    if (record->is_absent)
-        return data_absent((size_t)record->size, record->hash);
-    void *bytes = checkpoint_get_copy(checkpoint, &len);
-    struct data *data = data_new(bytes, len);
-    free(bytes);
-    return data;
+    if (is_new && !record.is_absent)
+        checkpoint_put_content(checkpoint, data);
 }
 
 struct data *checkpoint_get_data(struct checkpoint *checkpoint)
@@ -233,7 +237,8 @@ struct data *checkpoint_get_data(struct checkpoint *checkpoint)
     HASH_FIND(hh, checkpoint->contents, &record.number, sizeof record.number, content);
     if (!content) {
         content = mem_new(sizeof *content);
-        content->data = get_new_content(checkpoint, &record);
+        content->data =
+            record.is_absent ? data_absent((size_t)record.size, record.hash) : checkpoint_get_content(checkpoint);
         content->number = record.number;
         HASH_ADD(hh, checkpoint->contents, number, sizeof content->number, content);
     }

@@ -45,6 +45,9 @@ void *checkpoint_get_copy(struct checkpoint *checkpoint, size_t *len);
 void checkpoint_end_list(struct checkpoint *checkpoint);
 bool checkpoint_next(struct checkpoint *checkpoint, void *to, size_t len);
 
+/* Stores the bytes of a content that is not absent. The caller owns a reference to the result of the get. */
+void checkpoint_put_content(struct checkpoint *checkpoint, const struct data *data);
+struct data *checkpoint_get_content(struct checkpoint *checkpoint);
 /* A content is stored once, however often it is put. The result of the get is borrowed until checkpoint_close. */
 void checkpoint_put_data(struct checkpoint *checkpoint, struct data *data);
 struct data *checkpoint_get_data(struct checkpoint *checkpoint);

@@ -3,6 +3,7 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/cache/inode_internal.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "proto/os/clock.h"
 
 /* With exact counts, a FORGET leaves no doubt, so reloads do not pile up inodes. The other fields serve the calls
@@ -153,4 +154,28 @@ void inodes_import(struct inodes *inodes, struct checkpoint *checkpoint)
         inode->last.xattrs = checkpoint_get_xattrs(checkpoint);
     }
     mutex_unlock(&inodes->lock);
+}
+
+static void skip_lookups(struct checkpoint *checkpoint)
+{
+    for (struct carried_lookups record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        if (record.found_in)
+            free(checkpoint_get_copy(checkpoint, NULL));
+        for (struct carried_finder finder; checkpoint_next(checkpoint, &finder, sizeof finder);)
+            continue;
+    }
+}
+
+void inodes_read_directories(struct checkpoint *checkpoint, const uint64_t *ids, size_t count, uint64_t *directories)
+{
+    skip_lookups(checkpoint);
+    for (struct carried_inode record; checkpoint_next(checkpoint, &record, sizeof record);) {
+        const uint64_t *found = bsearch(&record.id, ids, count, sizeof *ids, number_compare);
+        const struct node_stat *stat = &record.stat;
+        if (found && stat->kind != KIND_DIRECTORY && stat->parent && stat->parent != VIEW_SHELF_ID)
+            directories[found - ids] = stat->parent;
+        checkpoint_get_data(checkpoint);
+        struct xattrs xattrs = checkpoint_get_xattrs(checkpoint);
+        xattrs_free(&xattrs);
+    }
 }

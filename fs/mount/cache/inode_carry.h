@@ -10,5 +10,8 @@
 void inodes_export(struct mount *mount, struct checkpoint *checkpoint);
 /* inodes_follow_all must follow. */
 void inodes_import(struct inodes *inodes, struct checkpoint *checkpoint);
+/* Reads the same records, but imports nothing. For each file among the sorted `ids`, it sets the element of
+ * `directories` at the same index to the file's directory. */
+void inodes_read_directories(struct checkpoint *checkpoint, const uint64_t *ids, size_t count, uint64_t *directories);
 
 #endif

@@ -21,6 +21,7 @@
 #include "fs/mount/processes/process.h"
 #include "fs/mount/versions/versions.h"
 #include "fs/mount/worker/serving.h"
+#include "fs/mount/worker/view_carry.h"
 #include "proto/os/clock.h"
 
 enum {
@@ -43,13 +44,23 @@ static bool doze_before(uint64_t until_ms)
 
 /* --- the checkpoint --- */
 
-/* Returns 0 or an errno. */
-static int export_worker(struct serving *serving)
+/* Returns NULL with errno. A reload works without the view, and an embedded replica has all contents at hand. */
+static struct checkpoint *begin_checkpoint(struct serving *serving)
 {
-    struct mount *mount = &serving->mount;
     struct checkpoint *checkpoint = checkpoint_create(serving->options->checkpoint);
     if (!checkpoint)
-        return errno;
+        return NULL;
+    view_export(&serving->mount, checkpoint, !serving->options->embedded);
+    if (!checkpoint_flush(checkpoint))
+        return checkpoint;
+    checkpoint_close(checkpoint);
+    return checkpoint_create(serving->options->checkpoint);
+}
+
+/* Returns 0 or an errno. */
+static int export_worker(struct serving *serving, struct checkpoint *checkpoint)
+{
+    struct mount *mount = &serving->mount;
     inodes_export(mount, checkpoint);
     handles_export(mount, checkpoint);
     versions_export(mount->versions, checkpoint);
@@ -60,7 +71,7 @@ static int export_worker(struct serving *serving)
     retries_export(mount, checkpoint);
     inflow_export(serving->inflow, checkpoint);
     ghosts_export(mount->ghosts, checkpoint);
-    return checkpoint_close(checkpoint);
+    return checkpoint_flush(checkpoint);
 }
 
 void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives)
@@ -218,19 +229,23 @@ static bool pause_ghosts(struct serving *serving)
     return true;
 }
 
-static int leave_checkpoint(struct serving *serving, char *text, size_t text_len)
+static int blame_checkpoint(int error, char *text, size_t text_len)
 {
-    const int error = export_worker(serving);
-    if (error) {
-        checkpoint_discard(serving->options->checkpoint);
-        return error_say(ERR_IO, text, text_len, "the open files cannot be passed on: %s", strerror(error));
-    }
+    return error_say(ERR_IO, text, text_len, "the open files cannot be passed on: %s", strerror(error));
+}
+
+static int leave_checkpoint(struct serving *serving, struct checkpoint *checkpoint, char *text, size_t text_len)
+{
+    const int error = export_worker(serving, checkpoint);
+    if (error)
+        return blame_checkpoint(error, text, text_len);
     atomic_store(&serving->mount.handover->has_checkpoint, true);
     return ERR_OK;
 }
 
 /* Returns ERR_BUSY if another attempt may succeed. */
-static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *text, size_t text_len)
+static int attempt_drain(struct serving *serving, struct checkpoint *checkpoint, uint64_t patience_ms, char *text,
+                         size_t text_len)
 {
     struct mount *mount = &serving->mount;
     const uint64_t began_ms = clock_ms();
@@ -243,7 +258,7 @@ static int attempt_drain(struct serving *serving, uint64_t patience_ms, char *te
     if (!pause_ghosts(serving))
         return error_say(ERR_BUSY, text, text_len, "the mount is behind with the events for other hosts' changes");
     if (come_to_rest(serving, clock_ms() + patience_ms))
-        code = leave_checkpoint(serving, text, text_len);
+        code = leave_checkpoint(serving, checkpoint, text, text_len);
     else
         code = blame_process(ERR_BUSY, inflow_unanswered(serving->inflow).thread, "has a call that does not end", text,
                              text_len);
@@ -258,7 +273,13 @@ int mount_drain(struct mount *mount, char *text, size_t text_len)
     struct serving *serving = (struct serving *)mount;
     const uint64_t began_ms = clock_ms();
     for (;;) {
-        const int code = attempt_drain(serving, ATTEMPT_MS + (clock_ms() - began_ms) / 4, text, text_len);
+        struct checkpoint *checkpoint = begin_checkpoint(serving);
+        if (!checkpoint)
+            return blame_checkpoint(errno, text, text_len);
+        const int code = attempt_drain(serving, checkpoint, ATTEMPT_MS + (clock_ms() - began_ms) / 4, text, text_len);
+        checkpoint_close(checkpoint);
+        if (code != ERR_OK)
+            checkpoint_discard(serving->options->checkpoint);
         if (code != ERR_BUSY || clock_ms() >= began_ms + MOUNT_DRAIN_MS || atomic_load(&serving->has_left_loop))
             return code;
         sleep_us(ATTEMPT_MS * 1000L);

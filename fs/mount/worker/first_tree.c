@@ -9,11 +9,14 @@
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/cache/inode.h"
+#include "fs/mount/cache/inode_carry.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/processes/record.h"
+#include "fs/mount/worker/view_carry.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
 #include "proto/os/clock.h"
+#include "replica/view/view_read.h"
 
 enum {
     EMBEDDED_START_MS = 60000,
@@ -128,6 +131,22 @@ static uint64_t *find_open(struct handover *handover, size_t *count)
     return open;
 }
 
+/* The known files are asked for by their directories only if there are too many, because a directory can be large. */
+static struct client_hint read_hint(const struct serving *serving, const uint64_t *known, size_t known_count)
+{
+    struct client_hint hint = {0};
+    if (!serving->checkpoint || !known)
+        return hint;
+    struct checkpoint *checkpoint = checkpoint_open(serving->options->checkpoint);
+    view_import(&serving->mount, checkpoint, &hint);
+    if (known_count + (hint.outline ? state_names_here(hint.outline) : 0) > CLIENT_LOAD_SUBSCRIPTIONS) {
+        hint.directories = mem_array(known_count, sizeof *hint.directories);
+        inodes_read_directories(checkpoint, known, known_count, hint.directories);
+    }
+    checkpoint_close(checkpoint);
+    return hint;
+}
+
 /* The client continues the view of `file`, which may be empty. With `shows` it takes that view over, and shows it. */
 static int open_client(struct serving *serving, struct saved *file, bool shows, char *text, size_t text_len)
 {
@@ -151,6 +170,7 @@ static int open_client(struct serving *serving, struct saved *file, bool shows, 
         .known_count = known_count,
         .open = open,
         .open_count = open_count,
+        .hint = read_hint(serving, known, known_count),
         .missed_since = backlog_open(&serving->backlog, &serving->mount, saved),
         .saved = saved,
         .seen = file->view,

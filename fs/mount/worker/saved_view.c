@@ -124,6 +124,21 @@ uint64_t saved_view_write(struct view_bytes *to, const struct state *view, uint6
     return saving.gaps;
 }
 
+void saved_view_write_outline(struct view_bytes *to, const struct state *view)
+{
+    struct saving saving = {.view = view, .to = to};
+    const struct node *node;
+    view_write_globals(to, view);
+    for (uint64_t cursor = 0; (node = state_each_node(view, &cursor));) {
+        if (node_has_names(node) || node_is_partial(node_parent(view, node)))
+            save_node(&saving, node, false);
+        if (node_has_names(node) && !node_is_partial(node))
+            view_write_id(to, VIEW_LISTED, node_own_id(node));
+    }
+    view_write_position(to, view, 0, 0);
+    forget_written(&saving);
+}
+
 struct state *saved_view_read(struct bytes records)
 {
     struct state *view = view_new();

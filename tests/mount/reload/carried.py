@@ -133,6 +133,17 @@ def transaction(here, there):
     assert os.read(fd, 99).startswith(b'2 done') and fresh(there / 'one') == b'1'
 
 
+def control_file(here, there):
+    """The kernel knows the file by a node ID that the old program has made."""
+    fd = os.open(here / '.pact/data', os.O_WRONLY)
+    yield
+    yield
+    os.write(fd, b'data')
+    os.close(fd)
+    sync(there)
+    assert (there / '.pact/data').read_bytes() == b'data'
+
+
 def owned_entry(here, there):
     os.mkdir(here / f'{{owner={os.getpid()}}}mine')
     yield
@@ -233,8 +244,8 @@ def advance(children):
 
 def main():
     # A change of names can commit buffers. So the cases with buffers begin last, and end first.
-    cases = (listing, owned_entry, waiters, granted_meanwhile, watcher, readers, transaction, removed_file, tmpfile, new_file,
-             bare_truncation, half_rewrite, change_in_place)
+    cases = (listing, owned_entry, waiters, granted_meanwhile, watcher, readers, transaction, control_file, removed_file, tmpfile,
+             new_file, bare_truncation, half_rewrite, change_in_place)
     children = [start(case) for case in cases if case.__name__ not in sys.argv[3:]]
     sync(sys.argv[2])
     for _ in range(2):

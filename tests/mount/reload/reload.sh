@@ -9,14 +9,7 @@ start_pactd
 mount_installed "$A" "$SERVERS" -o "$PATIENT,commit=1h"
 start_mount "$B" -o "$PATIENT"
 session=$(grep '^session' "$A/.pact/session")
-omitted=()
-needs tmpfile || omitted=(tmpfile)
-
-mkfifo "$WORK"/{to,from}
-python3 -u "$HERE/carried.py" "$A" "$B" "${omitted[@]}" <"$WORK/to" >"$WORK/from" 2>"$WORK/carried.log" &
-cases=$!
-exec 3>"$WORK/to" 4<"$WORK/from"
-read -rt 300 <&4 || fail "the cases do not begin"
+begin_cases
 
 make_next_release
 install_program "$WORK/next"
@@ -30,13 +23,10 @@ check "the old program takes over from a worker that cannot start" refuses "$A" 
 check "the release is the same" grep -x "release $NEXT_RELEASE" "$A/.pact/session"
 
 begin_reload "$A" start
-echo >&3
-read -rt 300 <&4 || fail "the other host cannot make its changes"
+advance_cases "the other host cannot make its changes"
 check "a slow reload does not publish a new file" not happens_within 4 test -e "$B/new_file/f"
 check "a reload succeeds although another host changes the open files" continue_reload
-echo >&3
-read -rt 300 <&4 || fail "a program has noticed a reload"
-check "no program has noticed a reload" wait $cases
+end_cases
 check "the session is the same" grep -x "$session" "$A/.pact/session"
 check "an owned entry still ends with its owner" eventually test ! -e "$B/owned_entry/mine"
 stop_mount "$A"

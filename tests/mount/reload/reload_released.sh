@@ -1,5 +1,5 @@
 #!/bin/bash
-# Today's program takes over a mount of the last release. A release without reloads is left alone.
+# Today's program takes over a mount of the last release, and the other way round. The cases are in carried.py.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common
@@ -10,25 +10,40 @@
 
 find_released "$(<"$HERE/../../released/last")" || skip "$RELEASED"
 PACT_BIN=$RELEASED start_pactd
+start_mount "$B" -o "$PATIENT"
+
+check_reloads() { # FIRST SECOND: the directories of the programs
+    local session
+    echo "# from $("$1/pactfs" --version) to $("$2/pactfs" --version)"
+    install_program "$1/pactfs"
+    mount_installed "$A" "$SERVERS" -o "$PATIENT,commit=1h"
+    session=$(grep '^session' "$A/.pact/session")
+    begin_cases
+    PACT_BIN=$2 install_script 'ulimit -n 100'
+    check "the first program takes over again if the second cannot start" refuses "$A" 1 'has taken over again'
+    PACT_BIN=$2 begin_reload "$A" start
+    advance_cases "the other host cannot make its changes"
+    check "the mount is reloaded" continue_reload
+    PROGRAM=$2/pactfs check "it runs the second program" runs_installed "$A"
+    end_cases
+    install_program "$1/pactfs"
+    check "the mount is reloaded with the first program again" reload "$A"
+    check "the session is the same" grep -x "$session" "$A/.pact/session"
+    stop_mount "$A"
+    sync "$B"
+    rm -r "${B:?}"/*
+}
+
+check_reloads "$RELEASED" "$PACT_BIN"
+check_reloads "$PACT_BIN" "$RELEASED"
+
+echo "# many cached files"
+make_teams
 install_program "$RELEASED/pactfs"
-mount_installed "$A" "$SERVERS" -o "$PATIENT,commit=1h"
-exec 3>"$A/file"
-flock 3
-printf a >&3
+mount_installed "$A" "$SERVERS" -o "$PATIENT"
+ls -l "$A"/mine/* >/dev/null
 install_program "$PACT_BIN/pactfs"
-if [[ $("$RELEASED/pactfs" --help) == *--reload* ]]; then
-    check "the mount is reloaded" reload "$A"
-    check "it runs today's program" runs_installed "$A"
-else
-    check "the command advises a restart" refuses "$A" 3 'restart the mount'
-    mount_installed "$B" "$SERVERS" 3>&-
-    install_program "$RELEASED/pactfs"
-    check "that release cannot take over either" refuses "$B" 3 'cannot take over'
-    stop_mount "$B"
-fi
-check "the lock has lasted" not flock -n "$A/file" true
-printf b >&3
-exec 3>&-
-check "the file is whole" holds_text "$A/file" ab
+check "a mount of the last release is reloaded" reload "$A"
+check "it has not fetched the other team's files" has_fetched_under "$A" 1000000
 stop_mount "$A"
 finish
