@@ -244,8 +244,7 @@ static bool ask_for_more(struct client *client)
     if (view->rounds == 1 && state_is_view(old_view(client)))
         ask_for_lost(client, &asks);
     keeps_follow(view->keeps, view->loading, &asks);
-    for (uint64_t cursor = 0;
-         asks.count < LIMIT_SUBSCRIPTIONS / 2 && (node = state_each_node(view->loading, &cursor)) != NULL;)
+    for (node = NULL; asks.count < LIMIT_SUBSCRIPTIONS / 2 && (node = view_next_node(view->loading, node)) != NULL;)
         if (data_is_absent(node_data(node)) && had_content(client, node_own_id(node)))
             asks_add(&asks, SUBSCRIBE_CONTENT, node_own_id(node), "");
     mutex_lock(&client->mutex);

@@ -2,14 +2,15 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/view/view_read.h"
 
 enum { HELD_LEAST_BYTES = 64 }; /* Less content is not worth naming. */
 
 static void collect_files(struct held_contents *held, const struct state *tree, bool large)
 {
-    const struct node *node;
+    const struct node *node = NULL;
     struct node_stat stat;
-    for (uint64_t cursor = 0; held->count < LIMIT_HELD_FILES && (node = state_each_node(tree, &cursor)) != NULL;) {
+    while (held->count < LIMIT_HELD_FILES && (node = view_next_node(tree, node)) != NULL) {
         if (node_has_names(node) || node_is_large_file(node) != large || data_is_absent(node_data(node)) ||
             data_size(node_data(node)) < HELD_LEAST_BYTES)
             continue;

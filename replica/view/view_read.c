@@ -53,6 +53,30 @@ bool node_is_partial(const struct node *node)
     return node_is_directory(node) && node_directory(node)->listing != LISTING_WHOLE;
 }
 
+/* The shelf is not among the root's names, so it comes last. */
+static const struct node *next_in_preorder(const struct state *view, const struct node *node)
+{
+    if (node_first_child(node) != NULL)
+        return node_first_child(node);
+    for (; node != view->root; node = node->parent) {
+        if (node->id == VIEW_SHELF_ID)
+            return NULL;
+        if (node->next != NULL)
+            return node->next;
+    }
+    return tree_entry(view, VIEW_SHELF_ID);
+}
+
+const struct node *view_next_node(const struct state *view, const struct node *node)
+{
+    if (node == NULL)
+        return view->root;
+    do
+        node = next_in_preorder(view, node);
+    while (node != NULL && node_is_link(node));
+    return node;
+}
+
 /* --- znodes --- */
 
 static uint64_t weight_of(const struct node *node)

@@ -51,6 +51,9 @@ bool state_is_view(const struct state *state);
 /* These two return the number of names in a state, and the estimated bytes that a view needs for them. */
 uint64_t state_names_here(const struct state *state);
 uint64_t state_view_bytes(const struct state *state);
+/* Returns the znode after `node`, the first one after NULL, and NULL after the last. It visits the same znodes as
+ * state_each_node, but parents first. That is several times faster in a view, whose nodes lie in memory as listed. */
+const struct node *view_next_node(const struct state *view, const struct node *node);
 bool node_is_partial(const struct node *node); /* true only for a directory in a view */
 /* Replaces the content of a large file by a placeholder. */
 void view_drop_content(struct state *view, uint64_t id);

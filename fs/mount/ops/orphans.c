@@ -10,6 +10,7 @@
 #include "fs/mount/ops/ops.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
+#include "replica/view/view_read.h"
 
 /* After a reconnect or under a new worker, the view can show a file shortly before its create is answered. */
 enum { SWEEP_MS = 500 };
@@ -123,10 +124,9 @@ void orphans_changed(struct mount *mount, const struct changes *changes)
 /* The table may have files of other sessions, because the mount may not know its session yet. The sweep drops those. */
 void orphans_replaced(struct mount *mount)
 {
-    const struct node *node;
     struct node_stat stat;
     const struct state *state = client_lock(mount->client);
-    for (uint64_t cursor = 0; (node = state_each_node(state, &cursor));) {
+    for (const struct node *node = NULL; (node = view_next_node(state, node));) {
         node_stat(node, &stat);
         if (stat.unborn_of)
             orphans_watch(mount->orphans, stat.id);

@@ -127,9 +127,8 @@ uint64_t saved_view_write(struct view_bytes *to, const struct state *view, uint6
 void saved_view_write_outline(struct view_bytes *to, const struct state *view)
 {
     struct saving saving = {.view = view, .to = to};
-    const struct node *node;
     view_write_globals(to, view);
-    for (uint64_t cursor = 0; (node = state_each_node(view, &cursor));) {
+    for (const struct node *node = NULL; (node = view_next_node(view, node));) {
         if (node_has_names(node) || node_is_partial(node_parent(view, node)))
             save_node(&saving, node, false);
         if (node_has_names(node) && !node_is_partial(node))
