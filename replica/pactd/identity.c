@@ -14,11 +14,18 @@ static void read_short_name(char name[HOST_BYTES])
     name[strcspn(name, ".")] = '\0';
 }
 
-static bool has_short_name(const struct member *member, const char *name)
+static bool has_short_name(const char *host, const char *name)
 {
     const size_t len = strlen(name);
-    const bool is_address = member->host[strspn(member->host, "0123456789.")] == '\0';
-    return !is_address && strcspn(member->host, ".") == len && strncasecmp(member->host, name, len) == 0;
+    const bool is_address = host[strspn(host, "0123456789.")] == '\0';
+    return !is_address && strcspn(host, ".") == len && strncasecmp(host, name, len) == 0;
+}
+
+bool identity_is_host_name(const char *host)
+{
+    char name[HOST_BYTES];
+    read_short_name(name);
+    return strcasecmp(name, "localhost") != 0 && has_short_name(host, name);
 }
 
 uint32_t identity_by_name(const struct options *options)
@@ -27,7 +34,7 @@ uint32_t identity_by_name(const struct options *options)
     uint32_t id = 0;
     read_short_name(name);
     for (size_t i = 0; i < options->member_count; i++) {
-        if (!has_short_name(&options->members[i], name))
+        if (!has_short_name(options->members[i].host, name))
             continue;
         if (id != 0)
             usage_error("--id is missing, and members %u and %u both have this host's name, %s", id,

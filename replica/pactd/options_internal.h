@@ -39,6 +39,8 @@ bool milliseconds_parse(struct bytes text, uint32_t low, uint32_t high, uint32_t
 uint32_t identity_given(const char *setting);
 /* Returns the id of the only member that has this host's name, or ends the process. */
 uint32_t identity_by_name(const struct options *options);
+/* Returns whether `host` is this host's name, up to the first dot. The name localhost does not count. */
+bool identity_is_host_name(const char *host);
 
 /* Checks all settings that begin with "zookeeper". options->listen must already be set. */
 void options_take_zookeeper(const struct raw *raw, struct options *options);
