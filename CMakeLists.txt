@@ -260,6 +260,8 @@ include(docs/man/install.cmake)
 include(fs/recipes/install.cmake)
 install(FILES .package/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME pactctl)
 install(FILES .package/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _pactctl)
+install(PROGRAMS .package/needrestart/hook .package/needrestart/links DESTINATION share/pactfs/needrestart)
+install(FILES .package/needrestart/pactfs.conf DESTINATION share/pactfs/needrestart)
 # systemd looks into lib/systemd/system below /usr and /usr/local. The prefix is known when it is installed. The unit for
 # any directory, pactfs@.service, is that for /mnt/pact with the directory's name left open.
 install(CODE "set(bin [[${CMAKE_INSTALL_BINDIR}]])\nset(units [[${CMAKE_CURRENT_BINARY_DIR}/units]])

@@ -21,6 +21,7 @@ configuration, leader election, locks and queues, as files and directories.
 [ "$1" = 1 ] || echo "Restart a running replica, and upgrade a running mount with: pactfs --reload MOUNTPOINT"
 
 %preun
+[ "$1" != 0 ] || /usr/share/pactfs/needrestart/links remove
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop pactfs-backup.timer pactfs.service 'pactfs*@*.service' pactd.service || true
     while umount --lazy pactfs-placeholder 2>/dev/null; do :; done

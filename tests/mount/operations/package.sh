@@ -23,6 +23,7 @@ echo "# installed"
 check "dpkg installs it" inside dpkg -i /pactfs.deb
 check "with a user of its own, who has the data directory" \
     test "$(inside stat -c '%U %a' /var/lib/pactfs)" == 'pactfs 700'
+check "needrestart finds a hook for the mount" inside test -x /etc/needrestart/restart.d/pactfs@mnt-pact.service
 for page in man8/pactd.8 man7/pactfs-{semantics,operations,zookeeper}.7; do
     check "the manual page $page is there" inside test -e "/usr/share/man/$page.gz"
 done
@@ -45,6 +46,7 @@ check "and the data" eval '[[ $(inside pactctl -s "$SERVERS" get /made) == x ]]'
 kill "$PACTD_PID" && wait "$PACTD_PID"
 PACTD_PID=''
 check "removed, programs are gone" eval 'inside dpkg -r pactfs && ! inside test -e /usr/bin/pactd'
+check "no link is left for needrestart" test -z "$(inside find /etc -lname '*/pactfs/needrestart/*')"
 check "and configuration and data are there" inside test -e /etc/pactfs/pactd.conf -a -d /var/lib/pactfs/
 check "purged, they are gone as well" eval 'inside dpkg -P pactfs && ! inside test -e /etc/pactfs -o -e /var/lib/pactfs'
 finish
