@@ -42,7 +42,8 @@ const struct command commands[] = {
     {"host", command_host, "n",
      "move ADDRESS | renumber OLD=NEW… | "
      "revoke (NAME | --self) | prune --unseen TIME [-n] | rekey [--name NAME] | retire-shared-key [--force | --old] "
-     "[PRINCIPAL] | status | upgrade replica [--wait TIME] | upgrade mounts [--force] | restart-paths UNIT",
+     "[PRINCIPAL] | status | configure [-n] [--wait TIME] FILE | upgrade replica [--wait TIME] | upgrade mounts "
+     "[--force] | restart-paths UNIT",
      "move               give this host's member a new address, and restart the replica\n"
      "renumber           replace the hosts OLD by NEW in this host's files, when all members move at once\n"
      "revoke             refuse a host's key, end its sessions and free its locks\n"
@@ -50,6 +51,7 @@ const struct command commands[] = {
      "rekey              give this host a key of its own, or a new key for a new replica.key\n"
      "retire-shared-key  refuse the key that the hosts of a principal have shared (default: mount)\n"
      "status             show this host's role, and its stopped and outdated units\n"
+     "configure          check the settings in FILE, and restart the replica with them; with -n, only check\n"
      "upgrade replica    restart an outdated replica when the other members are healthy\n"
      "upgrade mounts     reload the outdated mounts\n"
      "restart-paths      restart the .path units that watch the mount of UNIT, which runs this itself\n"

@@ -5,6 +5,7 @@
 #include "fs/client/text/escape.h"
 #include "fs/job/runner.h"
 #include "fs/pactctl/setup/host.h"
+#include "fs/pactctl/setup/host_configure.h"
 #include "fs/pactctl/setup/host_key.h"
 #include "fs/pactctl/setup/host_move.h"
 #include "fs/pactctl/setup/host_paths.h"
@@ -209,6 +210,8 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
         return host_status(tool);
     if (strcmp(action, "upgrade") == 0 && has_only(options, "fw"))
         return host_upgrade(tool, argument != NULL ? argument : "", has_option(options, 'f'), options->wait_ms);
+    if (strcmp(action, "configure") == 0 && has_only(options, "nw") && argument != NULL)
+        return host_configure(tool, argument, has_option(options, 'n'), options->wait_ms);
     const char *name = argument != NULL ? argument : options->name;
     if (name != NULL && host_key_check_name(name) != EXIT_DONE)
         return EXIT_USAGE;
@@ -221,7 +224,7 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
         return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
                                  has_option(options, 'o'));
-    return usage("host takes status, upgrade, move, renumber, revoke, prune, rekey, retire-shared-key or "
+    return usage("host takes status, configure, upgrade, move, renumber, revoke, prune, rekey, retire-shared-key or "
                  "restart-paths; see pactctl help host");
 }
 

@@ -2,6 +2,7 @@
 
 #include "fs/pactctl/setup/host_key.h"
 #include "fs/pactctl/setup/host_upgrade.h"
+#include "fs/pactctl/setup/place.h"
 
 /* Any trace of a cluster counts, because a script founds a cluster if all hosts are unused. */
 static const char *host_role(const struct host *host)
@@ -38,7 +39,11 @@ static void print_host_status(const struct host *host)
     if (host->has_systemd && host_has(host, FILE_MOUNT_KEY) && !host_has_foreign_mount(host))
         add_if_stopped(stopped, host->mount_unit.name);
     if (host->tool->json) {
-        json_print(json_pack("{s:s,s:O,s:O}", "role", host_role(host), "stopped", stopped, "outdated", outdated));
+        const uint32_t id = host->replica.id;
+        const struct place_text place = place_text(&host->replica.place);
+        json_print(json_pack("{s:s,s:O,s:O,s:o,s:o}", "role", host_role(host), "stopped", stopped, "outdated", outdated,
+                             "id", id != 0 ? json_integer(id) : json_null(), "address",
+                             id != 0 ? json_text(place.text, strlen(place.text)) : json_null()));
     } else {
         printf("%-9s %s\n", "role", host_role(host));
         print_unit_lines("stopped", stopped);

@@ -13,27 +13,36 @@ enum { DEFAULT_PATIENCE_MS = 120000, POLL_MS = 200 };
 
 /* --- what runs --- */
 
-/* /proc/PID/exe would name the loader of the archive. */
-static bool runs_replaced(const char *unit, const char *program)
+/* Takes a line of /proc/PID/maps. The kernel also shows shared memory as a deleted file. */
+static bool is_replaced_code(const char *line)
+{
+    char permissions[sizeof "r-xp"];
+    const char *path = strchr(line, '/');
+    if (path == NULL || sscanf(line, "%*s %4s", permissions) != 1 || strcmp(permissions, "r-xp") != 0)
+        return false;
+    return strstr(path, " (deleted)\n") != NULL && strstr(path, "/memfd:") != path;
+}
+
+/* Returns whether the unit's program, or one of its libraries, has been replaced. */
+static bool runs_replaced(const char *unit)
 {
     char *path = mem_format("/proc/%" PRIu64 "/maps", unit_number(unit, "MainPID"));
     FILE *maps = fopen(path, "re");
     free(path);
     if (maps == NULL)
         return false;
-    char *ending = mem_format("/%s (deleted)\n", program), *line = NULL;
+    char *line = NULL;
     bool found = false;
     for (size_t room = 0; !found && getline(&line, &room, maps) > 0;)
-        found = strstr(line, ending) != NULL;
+        found = is_replaced_code(line);
     free(line);
-    free(ending);
     fclose(maps);
     return found;
 }
 
 bool host_replica_is_outdated(const struct host *host)
 {
-    return host->has_systemd && runs_replaced(host->replica_unit.name, "pactd");
+    return host->has_systemd && runs_replaced(host->replica_unit.name);
 }
 
 json_t *host_outdated_mounts(const struct host *host)
@@ -42,7 +51,7 @@ json_t *host_outdated_mounts(const struct host *host)
     struct paths units = host->has_systemd ? units_matching("pactfs*.service") : (struct paths){0};
     for (size_t i = 0; i < units.count; i++) {
         char *point = mounts_point_of(units.list[i]);
-        if (point != NULL && runs_replaced(units.list[i], "pactfs"))
+        if (point != NULL && runs_replaced(units.list[i]))
             json_array_append_new(outdated, json_string(units.list[i]));
         free(point);
     }
@@ -87,36 +96,53 @@ static bool are_healthy(const struct host *host, enum awaited_members awaited, c
 static int await_members(const struct host *host, enum awaited_members awaited, uint64_t patience_ms)
 {
     char reason[PATH_MAX] = "";
+    const uint64_t limit_ms = patience_ms != 0 ? patience_ms : DEFAULT_PATIENCE_MS;
     for (const uint64_t began_ms = clock_boot_ms(); !are_healthy(host, awaited, reason, sizeof reason);
          pause_ms(POLL_MS))
-        if (is_interrupted() || clock_boot_ms() - began_ms > patience_ms)
+        if (is_interrupted() || clock_boot_ms() - began_ms > limit_ms)
             return fail("%s; %s", reason,
                         awaited == OWN_MEMBER ? "upgrade no other replica, and see journalctl -u pactd"
                                               : "this replica was not restarted");
     return EXIT_DONE;
 }
 
-/* The restart of a replica that is down costs no vote, so that restart waits for nobody. Afterwards the replica itself
- * is asked, because the other members may still report the former process. */
+static int prepare_questions(struct host *host)
+{
+    if (host->replica.id == 0)
+        return fail("%s does not say which member this host is", host->dir.files[FILE_PACTD_CONF].path);
+    return host_use_key(host, host_admin_key(host));
+}
+
+/* The restart of a replica that is down costs no vote, so that restart waits for nobody. */
+int host_await_other_voters(struct host *host, uint64_t patience_ms)
+{
+    const int code = prepare_questions(host);
+    if (code != EXIT_DONE || !unit_is_active(host->replica_unit.name))
+        return code;
+    return await_members(host, OTHER_VOTERS, patience_ms);
+}
+
+/* The replica itself is asked, because the other members may still report the former process. */
+int host_await_own_member(struct host *host, uint64_t patience_ms)
+{
+    snprintf(host->tool->address, sizeof host->tool->address, "%s", place_client_address(&host->replica.place).text);
+    return await_members(host, OWN_MEMBER, patience_ms);
+}
+
 static int upgrade_replica(struct host *host, uint64_t patience_ms, json_t *upgraded)
 {
     const char *unit = host->replica_unit.name;
     if (!host->replica.is_configured)
         return EXIT_DONE;
-    if (host->replica.id == 0)
-        return fail("%s does not say which member this host is", host->dir.files[FILE_PACTD_CONF].path);
-    const bool runs = unit_is_active(unit), restarts = !runs || host_replica_is_outdated(host);
-    int code = host_use_key(host, host_admin_key(host));
-    if (code == EXIT_DONE && runs && restarts)
-        code = await_members(host, OTHER_VOTERS, patience_ms);
+    const bool restarts = !unit_is_active(unit) || host_replica_is_outdated(host);
+    int code = restarts ? host_await_other_voters(host, patience_ms) : prepare_questions(host);
     if (code == EXIT_DONE && restarts)
         code = unit_command("restart", NULL, unit);
     if (code != EXIT_DONE)
         return code;
     if (restarts)
         json_array_append_new(upgraded, json_string(unit));
-    snprintf(host->tool->address, sizeof host->tool->address, "%s", place_client_address(&host->replica.place).text);
-    return await_members(host, OWN_MEMBER, patience_ms);
+    return host_await_own_member(host, patience_ms);
 }
 
 /* --- the mounts --- */
@@ -124,7 +150,7 @@ static int upgrade_replica(struct host *host, uint64_t patience_ms, json_t *upgr
 /* systemd would queue the reload of a mount that still waits for a replica. */
 static int upgrade_mount(const char *unit, bool force)
 {
-    if (unit_is_active(unit) && unit_command("reload", NULL, unit) == EXIT_DONE && !runs_replaced(unit, "pactfs"))
+    if (unit_is_active(unit) && unit_command("reload", NULL, unit) == EXIT_DONE && !runs_replaced(unit))
         return EXIT_DONE;
     if (force && !is_interrupted())
         return unit_command("restart", NULL, unit);
@@ -158,8 +184,7 @@ int host_upgrade(struct tool *tool, const char *part, bool force, uint64_t patie
     if (code != EXIT_DONE)
         return host_close(&host, code);
     json_t *upgraded = json_array();
-    code = is_replica ? upgrade_replica(&host, patience_ms != 0 ? patience_ms : DEFAULT_PATIENCE_MS, upgraded)
-                      : upgrade_mounts(&host, force, upgraded);
+    code = is_replica ? upgrade_replica(&host, patience_ms, upgraded) : upgrade_mounts(&host, force, upgraded);
     const size_t count = json_array_size(upgraded);
     if (tool->json)
         json_print(json_pack("{s:b,s:O}", "changed", count > 0, "upgraded", upgraded));

@@ -180,8 +180,10 @@ static void print_moved_line(FILE *to, const char *line, const struct replica_co
     char *copy = mem_text(line), *name, *value;
     const bool is_setting = cut_setting(copy, &name, &value);
     const char *port = is_setting ? after_old_host(name, value, &config->place) : NULL;
+    const char *comment = strstr(line, " #"); /* `host configure` finds its lines by their comments. */
     if (port != NULL)
-        fprintf(to, "%s = %s%s\n", name, membership_find(members, config->id)->place.host, port);
+        fprintf(to, "%s = %s%s%s\n", name, membership_find(members, config->id)->place.host, port,
+                comment != NULL ? comment : "");
     else if (is_setting && strcmp(name, "ensemble") == 0)
         print_ensemble(to, members);
     else if (!is_setting || strcmp(name, "adopt") != 0)
@@ -211,7 +213,7 @@ char *replica_config_moved(const struct config_dir *dir, const struct replica_co
 /* --- leaving --- */
 
 /* A repair of the former cluster must not act on the next one. */
-static bool is_about_member(const char *line)
+bool replica_config_is_about_member(const char *line)
 {
     static const char *const names[] = {"id", "ensemble", "key", "adopt", "recover", "restore"};
     char *copy = mem_text(line), *name, *value;
@@ -234,7 +236,7 @@ int replica_config_stage_without_member(struct config_dir *dir)
         const bool is_mark = strstr(line, CONFIG_SETUP_MARK) == line;
         const bool precedes_mark = *line == '\0' && rest != NULL && strstr(rest, CONFIG_SETUP_MARK) == rest;
         is_after_mark |= is_mark;
-        if (!is_mark && !precedes_mark && !is_about_member(line) &&
+        if (!is_mark && !precedes_mark && !replica_config_is_about_member(line) &&
             !(is_after_mark && strcmp(line, LISTEN_ANYWHERE) == 0))
             fprintf(to, "%s\n", line);
     }

@@ -41,5 +41,7 @@ int replica_config_stage_without_member(struct config_dir *dir);
 int replica_config_delete_saved(const struct config_dir *dir);
 /* Deletes the files that a replica has written since replica_config_read, provided that there were none before. */
 void replica_config_delete_new_data(const struct replica_config *config);
+/* Returns whether a line of pactd.conf sets the id, the members, the key or a repair. */
+bool replica_config_is_about_member(const char *line);
 
 #endif

@@ -153,6 +153,11 @@ int unit_command(const char *verb, const char *option, const char *name)
     return call_or_fail(&(struct call){.verb = verb, .option = option, .unit = name, .is_interruptible = true}, verb);
 }
 
+int unit_restart(const char *name)
+{
+    return call_or_fail(&(struct call){.verb = "restart", .unit = name}, "restart");
+}
+
 int unit_start(struct unit *unit)
 {
     struct call call = {.verb = "enable", .unit = unit->name, .option = "--now", .is_interruptible = true};

@@ -32,6 +32,8 @@ uint64_t unit_number(const char *name, const char *property);
 
 /* Runs a verb of systemctl, with an option or NULL. A pending SIGINT, SIGTERM or SIGHUP ends the wait. */
 int unit_command(const char *verb, const char *option, const char *name);
+/* Restarts the unit, even if a signal is pending. */
+int unit_restart(const char *name);
 /* Stops the unit if it exists and runs. */
 int unit_stop(const char *name);
 /* Disables and stops the unit. */

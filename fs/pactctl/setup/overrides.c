@@ -1,0 +1,98 @@
+#include "fs/pactctl/setup/overrides.h"
+
+#include "fs/pactctl/setup/replica_config.h"
+#include "fs/pactctl/tool/pactctl.h"
+#include "proto/base/memory.h"
+#include "proto/os/config.h"
+
+#define ADDED_SUFFIX    " # set by pactctl host configure"
+#define REPLACED_PREFIX "# replaced by pactctl host configure: "
+
+/* Returns NULL, or a static message. The caller frees line->parts in both cases. */
+static const char *split_line(const char *text, struct config_line *line)
+{
+    *line = (struct config_line){.text = text, .parts = mem_text(text)};
+    const char *wrong = config_cut(line->parts, &line->name, &line->value);
+    if (wrong != NULL)
+        line->name = NULL;
+    return wrong;
+}
+
+static const struct config_line *find_override(const struct overrides *overrides, const char *name)
+{
+    for (size_t i = 0; name != NULL && i < overrides->count; i++)
+        if (strcmp(overrides->list[i].name, name) == 0)
+            return &overrides->list[i];
+    return NULL;
+}
+
+static const char *refuse_override(const struct overrides *overrides, const struct config_line *line)
+{
+    if (replica_config_is_about_member(line->text))
+        return "host configure changes neither the members nor the key, and makes no repair";
+    if (find_override(overrides, line->name) != NULL)
+        return "this setting is given twice";
+    return overrides->count == OVERRIDES_MAX ? "there are too many settings" : NULL;
+}
+
+int overrides_parse(struct overrides *overrides, char *text)
+{
+    overrides->count = 0;
+    while (text != NULL) {
+        struct config_line line;
+        const char *wrong = split_line(strsep(&text, "\n"), &line);
+        if (line.name != NULL)
+            wrong = refuse_override(overrides, &line);
+        if (line.name != NULL && wrong == NULL)
+            overrides->list[overrides->count++] = line;
+        else
+            free(line.parts);
+        if (wrong != NULL)
+            return usage("%s: %s", line.text, wrong);
+    }
+    return EXIT_DONE;
+}
+
+/* Prints what becomes of a line of pactd.conf. Returns the override that the line fulfils, or NULL. */
+static const struct config_line *rewrite_line(const struct overrides *overrides, const char *text, FILE *to)
+{
+    struct config_line line;
+    if (strncmp(text, REPLACED_PREFIX, strlen(REPLACED_PREFIX)) == 0)
+        text += strlen(REPLACED_PREFIX);
+    split_line(text, &line);
+    const struct config_line *override = find_override(overrides, line.name);
+    const bool fulfils = override != NULL && strcmp(override->value, line.value) == 0;
+    const bool was_added = line.name != NULL && strstr(text, ADDED_SUFFIX) != NULL;
+    free(line.parts);
+    if (fulfils)
+        fprintf(to, "%s\n", text);
+    else if (!was_added)
+        fprintf(to, "%s%s\n", override != NULL ? REPLACED_PREFIX : "", text);
+    return fulfils ? override : NULL;
+}
+
+char *overrides_apply(const struct overrides *overrides, const char *config)
+{
+    bool is_fulfilled[OVERRIDES_MAX] = {0};
+    char *copy = mem_text(config), *result = NULL;
+    size_t len;
+    FILE *to = mem_check(open_memstream(&result, &len));
+    for (char *rest = copy; rest != NULL && *rest != '\0';) {
+        const struct config_line *fulfilled = rewrite_line(overrides, strsep(&rest, "\n"), to);
+        if (fulfilled != NULL)
+            is_fulfilled[fulfilled - overrides->list] = true;
+    }
+    for (size_t i = 0; i < overrides->count; i++)
+        if (!is_fulfilled[i])
+            fprintf(to, "%s" ADDED_SUFFIX "\n", overrides->list[i].text);
+    fclose(to);
+    free(copy);
+    return mem_check(result);
+}
+
+void overrides_free(struct overrides *overrides)
+{
+    for (size_t i = 0; i < overrides->count; i++)
+        free(overrides->list[i].parts);
+    overrides->count = 0;
+}
