@@ -102,7 +102,7 @@ int command_completion(struct tool *tool, int count, char **words)
     list_commands("", commands, sizeof commands);
     list_commands("PATH", with_path, sizeof with_path);
     printf("_pactctl_commands='%s help' _pactctl_with_path='%s '\n"
-           "_pactctl_host_actions='revoke prune rekey retire-shared-key status configure upgrade'\n%s",
+           "_pactctl_host_actions='revoke prune rekey retire-shared-key status configure upgrade move renumber'\n%s",
            commands, with_path, script);
     return EXIT_DONE;
 }

@@ -12,6 +12,7 @@ repack working
 prepare_system bookworm python3,xz-utils
 for h in 1 2 3 4 5; do new_host $h; done
 for h in 1 2 3 5; do boot $h; done
+on 2 mount --bind -o noexec /var /var || fail "host 2 does not get noexec on /var"
 
 check "no cluster is founded while a host is down" fails_with '0 working clusters' "$WORK/working.tar.xz"
 boot 4

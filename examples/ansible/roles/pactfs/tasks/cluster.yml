@@ -1,7 +1,7 @@
 ---
-- name: Configure a new replica
+- name: Configure the replicas that do not run
   ansible.builtin.include_tasks: settings.yml
-  when: pactfs_settings | length > 0 and pactfs_role == 'replica' and pactfs_host.role != 'replica'
+  when: pactfs_role == 'replica' and pactfs_unit.rc != 0
 
 # A mount's start lasts until a majority of the replicas runs.
 - name: Start the stopped units
@@ -25,7 +25,8 @@
 - name: Ask the replicas for their cluster
   ansible.builtin.shell: >-
     test -e /etc/pactfs/replica.key &&
-    timeout {{ pactfs_wait }} sh -c 'until {{ pactfs_ctl }} health >/dev/null; do sleep 1; done' &&
+    timeout {{ pactfs_wait }} sh -c 'until said=$({{ pactfs_ctl }} health 2>&1);
+    do case $said in *"{{ pactfs_key_refusal }}"*) exit 1 ;; esac; sleep 1; done' &&
     {{ pactfs_ctl }} status
   delegate_to: "{{ item }}"
   loop: "{{ groups.pactfs_replicas }}"
@@ -39,18 +40,32 @@
 - name: Note the replicas that can invite
   vars:
     pactfs_healthy: "{{ pactfs_answers.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) }}"
+    pactfs_statuses: "{{ pactfs_healthy | map(attribute='stdout') | map('from_json') }}"
   ansible.builtin.set_fact:
     pactfs_inviters: "{{ pactfs_healthy | map(attribute='item') }}"
-    pactfs_clusters: "{{ pactfs_healthy | map(attribute='stdout') | map('from_json') | map(attribute='cluster') | unique }}"
+    pactfs_clusters: "{{ pactfs_statuses | map(attribute='cluster') | unique }}"
+    pactfs_members: "{{ pactfs_statuses[0].members | default([]) }}"
   run_once: true
 
 - name: Stop unless exactly one cluster runs
   ansible.builtin.fail:
     msg: >-
       The replicas have {{ pactfs_clusters | length }} working clusters. A cluster is founded only if every host of the inventory
-      takes part in the run, and is unused. See pactctl host status and pactctl status.
+      takes part in the run, and is unused. See pactctl host status and pactctl status. If most replicas have new addresses, see
+      pactctl host renumber.
   when: pactfs_clusters | length != 1
 
-- name: Join the new hosts
-  ansible.builtin.include_tasks: join.yml
-  when: pactfs_init is skipped and pactfs_host.role not in [pactfs_role, 'replica']
+- name: Try the host's key
+  ansible.builtin.command: "{{ pactfs_ctl }} whoami"
+  when: pactfs_host.role in ['client', 'replica'] and inventory_hostname not in pactfs_inviters
+  register: pactfs_key
+  changed_when: false
+  failed_when: false
+
+- name: Report a revoked host
+  ansible.builtin.fail:
+    msg: >-
+      The cluster refuses this host's key, so the host was revoked or has missed a change of keys. Delete its line, or admit the host
+      again with: ssh {{ pactfs_inviters[0] }} pactctl invite --once{{ ' --replica' if pactfs_host.role == 'replica' else '' }} |
+      ssh {{ inventory_hostname }} pactctl join -
+  when: pactfs_key_refusal in pactfs_key.stderr | default('')

@@ -33,11 +33,26 @@
   changed_when: false
   failed_when: pactfs_status.rc == 1
 
+# A new release may have new settings, so that release checks them itself, before each restart.
+- name: Check the settings
+  vars:
+    pactfs_host: "{{ pactfs_status.stdout | default('{}', true) | from_json }}"
+  ansible.builtin.command:
+    cmd: "{{ pactfs_ctl }} host configure -n -"
+    stdin: "{{ pactfs_all_settings | pactfs_config_text }}"
+  when: pactfs_can_configure and not pactfs_release.changed
+  register: pactfs_checked
+  check_mode: false
+  any_errors_fatal: true
+  changed_when: pactfs_checked.rc == 0 and (pactfs_checked.stdout | from_json).changed
+
 - name: Note what the host needs
   vars:
     pactfs_found: "{{ pactfs_status.stdout | default('{}', true) | from_json }}"
     pactfs_differs: "{{ pactfs_release.changed or pactfs_status.rc != 0 }}"
+    pactfs_old: "{{ pactfs_differs or 'pactd.service' in pactfs_found.outdated }}"
   ansible.builtin.set_fact:
     pactfs_host: "{{ pactfs_found }}"
     pactfs_needs_install: "{{ pactfs_differs }}"
-    pactfs_needs_restart: "{{ pactfs_unit.rc == 0 and (pactfs_differs or 'pactd.service' in pactfs_found.outdated) }}"
+    pactfs_is_outdated: "{{ pactfs_old }}"
+    pactfs_needs_restart: "{{ pactfs_unit.rc == 0 and (pactfs_old or pactfs_checked.changed) }}"

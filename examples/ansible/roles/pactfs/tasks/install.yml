@@ -14,20 +14,34 @@
   diff: false
   register: pactfs_copy
 
+# The module apt would skip a rebuilt package with the same number. The lists of packages may be empty or stale.
+# SYSTEMD_OFFLINE keeps the package from restarting the replica.
 - name: Install the package
-  ansible.builtin.apt:
-    deb: "{{ pactfs_copy.dest }}"
-    allow_downgrade: true
-    policy_rc_d: 101
+  ansible.builtin.shell: |
+    set -e
+    install_package() {
+      SYSTEMD_OFFLINE=1 apt-get install --yes --reinstall --allow-downgrades --allow-change-held-packages --no-remove \
+        --no-install-recommends -o DPkg::Lock::Timeout={{ pactfs_wait_seconds }} {{ pactfs_copy.dest | quote }}
+    }
+    if ! install_package; then
+      apt-get update || true
+      install_package
+    fi
+    systemctl daemon-reload
+  environment:
+    DEBIAN_FRONTEND: noninteractive
+    NEEDRESTART_SUSPEND: "1"
+  changed_when: true
   when: pactfs_is_package
 
+# The archive is unpacked where its programs will run, because /var and /tmp may have the option noexec.
 - name: Install the archive
-  ansible.builtin.shell:
-    cmd: >-
-      set -e; rm -rf unpacked; mkdir unpacked;
-      tar -xf {{ pactfs_copy.dest | quote }} -C unpacked --strip-components=1;
-      unpacked/install; rm -r unpacked
-    chdir: "{{ pactfs_directory }}"
+  ansible.builtin.shell: |
+    set -e
+    unpacked=$(mktemp -d /usr/local/pactfs-unpacked.XXXXXX)
+    trap 'rm -rf "$unpacked"' EXIT
+    tar -xf {{ pactfs_copy.dest | quote }} -C "$unpacked" --strip-components=1
+    "$unpacked/install"
   changed_when: true
   when: not pactfs_is_package
 

@@ -7,7 +7,7 @@
   block:
     - name: Upgrade the running replicas
       ansible.builtin.include_tasks: upgrade.yml
-      when: ansible_play_batch | map('extract', hostvars, 'pactfs_needs_restart') is any
+      when: ansible_play_batch | map('extract', hostvars) | selectattr('pactfs_unit.rc', 'eq', 0) | map(attribute='pactfs_needs_install') is any
 
     - name: Install on the other hosts
       ansible.builtin.include_tasks: install.yml
@@ -16,19 +16,21 @@
     - name: Set up the cluster
       ansible.builtin.import_tasks: cluster.yml
 
+    - name: Make the inventory's replicas the members
+      ansible.builtin.import_tasks: members.yml
+
+    # These restarts come after the change of the members, because a dead member would hold them up.
+    - name: Restart the replicas that have old settings or libraries
+      ansible.builtin.include_tasks: upgrade.yml
+      when: ansible_play_batch | map('extract', hostvars, 'pactfs_needs_restart') is any
+
     - name: Upgrade the mounts
       ansible.builtin.include_tasks: mounts.yml
       when: pactfs_host.outdated | length > 0
 
-    - name: Check that the mount reaches the leader
-      ansible.builtin.shell: >-
-        timeout {{ pactfs_wait | quote }} sh -c 'until test -d /mnt/pact/.pact && sync /mnt/pact; do sleep 1; done' &&
-        cat /mnt/pact/.pact/ensemble
-      register: pactfs_mounted
-      changed_when: false
+    - name: Switch backups and metrics
+      ansible.builtin.include_tasks: services.yml
+      when: pactfs_daily_backup is defined or pactfs_metrics is defined
 
-    - name: Check that the mount belongs to the cluster
-      ansible.builtin.assert:
-        that: pactfs_clusters[0] in pactfs_mounted.stdout
-        fail_msg: This host mounts another cluster. Run pactctl leave there.
-        quiet: true
+    - name: Check the result
+      ansible.builtin.import_tasks: health.yml

@@ -7,15 +7,16 @@
     pactfs_stopped: "{{ pactfs_present | selectattr('0', 'eq', 3) | map('last') | select('in', groups.pactfs_replicas) }}"
   run_once: true
 
-- name: Take a backup
+- name: Take a backup before another program runs
   ansible.builtin.command: "{{ pactfs_ctl }} backup --retain 10 {{ pactfs_backups | quote }}"
   delegate_to: "{{ pactfs_running[0] }}"
   run_once: true
   any_errors_fatal: true
+  when: pactfs_running | map('extract', hostvars, 'pactfs_is_outdated') is any
   changed_when: true
 
 # A stopped replica comes first, because no other replica is restarted without it.
-- name: Upgrade one replica at a time
+- name: Restart one replica at a time
   ansible.builtin.include_tasks: replica.yml
   loop: "{{ pactfs_stopped + pactfs_running }}"
   loop_control:

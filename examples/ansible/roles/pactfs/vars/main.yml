@@ -5,3 +5,14 @@ pactfs_role: "{{ 'replica' if inventory_hostname in groups.pactfs_replicas else 
 pactfs_all_hosts: "{{ groups.pactfs_replicas + groups.pactfs_clients | default([]) }}"
 # Delegated tasks also use this variable, so it must fit the archive and the package.
 pactfs_ctl: env PATH=/usr/local/bin:/usr/bin:/bin pactctl --json
+pactfs_addresses: "{{ dict(groups.pactfs_replicas | zip(groups.pactfs_replicas | map('extract', hostvars, 'pactfs_address'))) }}"
+pactfs_named: "{{ [pactfs_remove] | flatten | join(',') | split(',') | map('trim') }}"
+pactfs_nothing_failed: "{{ ansible_play_hosts | length == ansible_play_hosts_all | length }}"
+pactfs_wait_seconds: "{{ pactfs_wait[:-1] | int * {'s': 1, 'm': 60, 'h': 3600}[pactfs_wait[-1]] }}"
+# A replica that systemd has restarted after a failure must run for this long.
+pactfs_stable_seconds: 30
+pactfs_key_refusal: the key does not match
+pactfs_http: "{{ {'http': pactfs_address | pactfs_host_of ~ ':7381'} if pactfs_metrics | default(false) | bool else {} }}"
+pactfs_all_settings: "{{ pactfs_http | combine(pactfs_settings) }}"
+# 1.4.0 has neither this field, nor `host configure` and `host move`.
+pactfs_can_configure: "{{ pactfs_role == 'replica' and 'address' in pactfs_host }}"
