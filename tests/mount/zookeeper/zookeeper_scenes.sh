@@ -1,6 +1,7 @@
 #!/bin/bash
 # The Java, C, Python and Node clients meet the same faults with Debian's ZooKeeper and with pactd. With pactd, the clients may
 # have no more disconnects, expired sessions, failed calls or late events. The test prints the table of docs/from-zookeeper.md.
+# In a partition, a stall of 30 s and a stop during a stall, only the expired sessions are compared.
 # SCENES=REGEX chooses scenes of scenes/play.py. BESIDE=DIR adds a column for the pactd in that directory.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -13,11 +14,12 @@ python3 -c 'import kazoo' 2>/dev/null || skip "the package python3-kazoo is not 
 [[ -e /usr/include/zookeeper/zookeeper.h ]] || skip "the package libzookeeper-mt-dev is not installed"
 timeout 120 npm install --prefix "$WORK" --ignore-scripts --no-audit --prefer-offline node-zookeeper-client@1.1.3 &>"$WORK/npm.log" ||
     skip "npm cannot install node-zookeeper-client"
-cc -shared -fPIC -o "$WORK/stall.so" "$here/stall.c" || fail "stall.c does not compile"
+cc -shared -fPIC -o "$WORK/stall.so" "$here/stall.c" "$here/detour.c" || fail "stall.c or detour.c does not compile"
 cc -o "$WORK/client" "$here/client.c" -lzookeeper_mt || fail "client.c does not compile"
 javac -nowarn -cp /usr/share/java/zookeeper.jar -d "$WORK" "$here/Client.java" 2>"$WORK/javac.log" || fail "Client.java does not compile"
 
 [[ ${PACT_SOAK:-} ]] || : "${SCENES:=3 s on the leader|5 s on all|killed}"
+[[ ${SCENES:-} ]] || installed haproxy || SCENES='^(?!.*one address)'
 play() { # SERVER RESULT
     # shellcheck disable=SC2016  # The inner shell expands these.
     unshare --net sh -c '"$0" && exec "$@"' "$here/../../support/loopback_up" python3 "$here/play.py" "$1" "${SCENES:-.}" >"$WORK/$2" ||
@@ -33,6 +35,8 @@ while read -ra theirs <&3 && read -ra ours <&4; do
     scene=${ours[*]:4} row=$((row + 1))
     echo "# | $scene |$(cell theirs $row)$(cell ours $row)$(cell beside $row)"
     for i in "${!harms[@]}"; do
+        # Where one member's clients must move, the other counts depend on how many clients happened to choose that member.
+        [[ $scene != *@(30 s|a stop|cut off)* || ${harms[i]} == 'expired sessions' ]] || continue
         timed check "$scene: no more ${harms[i]} than with ZooKeeper" test "${ours[i]}" -le "${theirs[i]}"
     done
 done 3<"$WORK/theirs" 4<"$WORK/ours"

@@ -59,9 +59,9 @@ class Session:
 
 
 class Library:
-    def __init__(self, stack, name, roles):
+    def __init__(self, stack, name, roles, servers):
         self.name, self.sender = name, concurrent.futures.ThreadPoolExecutor(1)
-        self.process = spawn(stack, name, [*LIBRARIES[name], SERVERS], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        self.process = spawn(stack, name, [*LIBRARIES[name], servers], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         self.sessions = [Session(self, index, *kind) for index, kind in enumerate(itertools.product(roles, TIMEOUTS_MS))]
         threading.Thread(target=self.listen, daemon=True).start()
 
@@ -75,8 +75,8 @@ class Library:
 
 
 class Clients:
-    def __init__(self, stack):
-        self.libraries = [Library(stack, name, roles) for name in LIBRARIES for roles in ROLES]
+    def __init__(self, stack, servers):
+        self.libraries = [Library(stack, name, roles, servers) for name in LIBRARIES for roles in ROLES]
         self.sessions = [session for library in self.libraries for session in library.sessions]
         retry = KazooRetry(max_tries=6000, delay=0.05, backoff=1)
         self.publisher = KazooClient(SERVERS, timeout=30, connection_retry=retry, command_retry=retry)

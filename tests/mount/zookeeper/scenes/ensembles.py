@@ -1,9 +1,11 @@
 """Three members of ZooKeeper or of pactd on loopback, both with their default timing, and their faults."""
 import contextlib
 import fcntl
+import itertools
 import os
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -12,10 +14,10 @@ import time
 
 HERE = pathlib.Path(__file__).parent
 WORK = pathlib.Path(os.environ['WORK'])
-JAVA = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData', '-Xms128m',
+JAVA = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData', '-Xms128m', '-Djava.net.preferIPv4Stack=true',
         '-cp', f'/usr/share/java/slf4j-nop.jar:/usr/share/java/zookeeper.jar:{WORK}']
 MEMBERS = (1, 2, 3)
-PEER, SECOND, CLIENT = 2880, 3880, 2180  # A member adds its id to these ports. The test has a network of its own.
+PEER, SECOND, CLIENT, HTTP = 2880, 3880, 2180, 7380  # A member adds its id to these ports. The test has a network of its own.
 SERVERS = ','.join(f'127.0.0.1:{CLIENT + member}' for member in MEMBERS)
 
 
@@ -43,19 +45,40 @@ def mode_of(member):
 
 
 class Ensemble:
-    def __init__(self, stack, round_trip_ms):
-        self.stack, self.processes = stack, {}
+    def __init__(self, stack, round_trip_ms=0, can_be_cut=False):
+        self.stack, self.processes, self.relays = stack, {}, {}
         self.home = pathlib.Path(tempfile.mkdtemp(dir=WORK))
         self.host = '127.0.0.2' if round_trip_ms else '127.0.0.1'  # where a member finds the others
+        for source, target in itertools.permutations(MEMBERS, 2) if can_be_cut else ():
+            self.link(source, target)
         for member in MEMBERS:
             for port in (PEER, SECOND) if round_trip_ms else ():
-                link = [sys.executable, HERE / '../../support/slow_link.py', port + member, 10**9, round_trip_ms, self.host]
-                spawn(stack, 'links', link, stdout=subprocess.PIPE).stdout.readline()
+                self.relay(port + member, round_trip_ms, self.host)
             (self.home / f'stall-{member}').touch()
             self.start(member)
 
+    def relay(self, port, round_trip_ms, host):
+        link = [sys.executable, HERE / '../../support/slow_link.py', port, 10**9, round_trip_ms, host]
+        process = spawn(self.stack, 'links', link, stdout=subprocess.PIPE)
+        process.stdout.readline()
+        return process
+
+    def link(self, source, target):
+        self.relays[source, target] = [self.relay(port + target, 0, f'127.0.1.{source}') for port in (PEER, SECOND)]
+
+    def balance(self):
+        """Starts HAProxy before the members, and returns its address."""
+        lines = ['listen members', f'bind 127.0.0.1:{CLIENT}', 'balance roundrobin', *self.HEALTH_CHECK]
+        lines += [f'server m{i} 127.0.0.1:{CLIENT + i} check port {self.HEALTH_PORT + i} inter 250 fall 2' for i in MEMBERS]
+        (self.home / 'haproxy.cfg').write_text('\n'.join(lines) + '\n')
+        spawn(self.stack, 'haproxy', ['haproxy', '-n', 1000, '-f', self.home / 'haproxy.cfg'])
+        assert eventually(lambda: mode_of(0)), 'HAProxy finds no healthy member'
+        return f'127.0.0.1:{CLIENT}'
+
     def start(self, member):
         environment = dict(os.environ, LD_PRELOAD=WORK / 'stall.so', STALL_FILE=self.home / f'stall-{member}')
+        if self.relays:
+            environment['DETOUR_HOST'] = f'127.0.1.{member}'
         self.processes[member] = spawn(self.stack, f'{type(self).__name__}-{member}', self.command(member), env=environment)
 
     def await_leader(self):
@@ -72,8 +95,25 @@ class Ensemble:
                 fcntl.flock(gates.enter_context(open(self.home / f'stall-{member}')), fcntl.LOCK_EX)
             yield
 
+    @contextlib.contextmanager
+    def cut_off(self, member):
+        """Afterwards the member and its relays start anew, because a stopped relay has collected dead connections."""
+        links = [ends for ends in self.relays if member in ends]
+        relays = [relay for ends in links for relay in self.relays[ends]]
+        for relay in relays:
+            relay.send_signal(signal.SIGSTOP)
+        yield
+        for process in self.processes[member], *relays:
+            process.kill()
+            process.wait()
+        for ends in links:
+            self.link(*ends)
+        self.start(member)
+
 
 class ZooKeeper(Ensemble):
+    HEALTH_PORT, HEALTH_CHECK = CLIENT, ('option tcp-check', 'tcp-check send srvr', 'tcp-check expect string Mode:')
+
     def command(self, member):
         data = self.home / str(member)
         data.mkdir(exist_ok=True)
@@ -86,10 +126,13 @@ class ZooKeeper(Ensemble):
 
 
 class Pactd(Ensemble):
+    HEALTH_PORT, HEALTH_CHECK = HTTP, ('option httpchk /ready',)
+
     def __init__(self, programs, *arguments):
         self.programs = programs
         super().__init__(*arguments)
 
     def command(self, member):
         return [f'{self.programs}/pactd', '--id', member, '--data', self.home / str(member), '--listen', '127.0.0.1',
-                '--ensemble', ','.join(f'{i}={self.host}:{PEER + i}:{SECOND + i}' for i in MEMBERS), '--zookeeper', CLIENT + member]
+                '--ensemble', ','.join(f'{i}={self.host}:{PEER + i}:{SECOND + i}' for i in MEMBERS), '--zookeeper', CLIENT + member,
+                '--http', f'127.0.0.1:{HTTP + member}']

@@ -10,7 +10,7 @@ import sys
 import time
 
 from clients import Clients
-from ensembles import MEMBERS, Pactd, ZooKeeper
+from ensembles import MEMBERS, SERVERS, Pactd, ZooKeeper
 
 
 def calm(ensemble, clients):
@@ -18,13 +18,38 @@ def calm(ensemble, clients):
     clients.write()
 
 
-def stall(where, seconds, ensemble, clients):
+def choose(where, ensemble):
     leader = ensemble.await_leader()
-    members = {'a follower': [leader % 3 + 1], 'the leader': [leader], 'all members': MEMBERS}[where]
+    return {'a follower': [leader % 3 + 1], 'the leader': [leader], 'all members': MEMBERS}[where]
+
+
+def stall(where, seconds, ensemble, clients):
+    members = choose(where, ensemble)
     clients.watch()
     with ensemble.stalled(members):
         clients.write(outage_s=seconds if members == MEMBERS else 0)
         time.sleep(seconds)
+
+
+def partition(where, ensemble, clients):
+    """It outlasts the 10 s after which ZooKeeper's members give each other up."""
+    member, = choose(where, ensemble)
+    clients.watch()
+    with ensemble.cut_off(member):
+        clients.write()
+        time.sleep(15)
+
+
+def stop_in_stall(ensemble, clients):
+    member, = choose('a follower', ensemble)
+    clients.watch()
+    with ensemble.stalled([member]):
+        clients.write()
+        time.sleep(1)
+        ensemble.processes[member].terminate()
+        time.sleep(11)
+    ensemble.processes[member].wait()
+    ensemble.start(member)
 
 
 def slow_disks(ensemble, clients):
@@ -66,18 +91,24 @@ def rolling_restart(ensemble, clients):
 NEAR = {'calm': calm,
         **{f'a stall of {seconds} s on {where}': functools.partial(stall, where, seconds)
            for where in ('a follower', 'the leader', 'all members') for seconds in (1, 3, 5)},
+        **{f'a stall of 30 s on {where}': functools.partial(stall, where, 30) for where in ('a follower', 'the leader')},
+        'a stop during a stall': stop_in_stall,
         'all syncs take 0.5 s': slow_disks, 'a killed leader': killed_leader, 'a rolling restart': rolling_restart}
+CUT = {f'{where} is cut off': functools.partial(partition, where) for where in ('a follower', 'the leader')}
+BALANCED = {'a follower is cut off, behind one address': CUT['a follower is cut off']}
 FAR = {'a rolling restart, 150 ms apart': rolling_restart}
 
 
-def play(server, scenes, round_trip_ms):
+def play(server, scenes, round_trip_ms=0, can_be_cut=False, is_balanced=False):
     with contextlib.ExitStack() as members:
-        ensemble = ZooKeeper(members, round_trip_ms) if server == 'zookeeper' else Pactd(server, members, round_trip_ms)
+        kind = ZooKeeper if server == 'zookeeper' else functools.partial(Pactd, server)
+        ensemble = kind(members, round_trip_ms, can_be_cut)
+        servers = ensemble.balance() if is_balanced else SERVERS
         for name, scene in scenes.items():
             print(f'# {server}: {name}', file=sys.stderr)
             ensemble.await_leader()
             with contextlib.ExitStack() as processes:
-                clients = Clients(processes)
+                clients = Clients(processes, servers)
                 for sends_batches in False, True:  # Beside batches, late events would only measure the processors.
                     clients.sends_batches = sends_batches
                     scene(ensemble, clients)
@@ -86,6 +117,7 @@ def play(server, scenes, round_trip_ms):
 
 
 logging.disable()
-for scenes, round_trip_ms in (NEAR, 0), (FAR, 150):
+for scenes, network in ((NEAR, {}), (FAR, {'round_trip_ms': 150}), (CUT, {'can_be_cut': True}),
+                        (BALANCED, {'can_be_cut': True, 'is_balanced': True})):
     if chosen := {name: scene for name, scene in scenes.items() if re.search(sys.argv[2], name)}:
-        play(sys.argv[1], chosen, round_trip_ms)
+        play(sys.argv[1], chosen, **network)
