@@ -51,6 +51,7 @@ class Client:
         self.session, self.password, self.seen, self.xid = 0, bytes(16), 0, 0
         self.socket, self.events, self.secure, self.begun = None, [], None, []
         self.timeout, self.accepts_read_only, self.is_read_only = 0, False, False
+        self.patience_s = 30
 
     def frame(self):
         def exactly(count):
@@ -95,7 +96,7 @@ class Client:
         """Goes on with the session that it had. Nobody pings while the test does other things: it lives long."""
         if self.socket:
             self.socket.close()
-        self.socket = socket.create_connection(('127.0.0.1', int(port)), 30)
+        self.socket = socket.create_connection(('127.0.0.1', int(port)), self.patience_s)
         if self.secure:
             self.socket = self.secure.wrap_socket(self.socket, server_hostname='127.0.0.1')
         self.socket.sendall(data(number(0) + long(self.seen) + number(int(timeout)) + long(self.session) +
@@ -109,6 +110,11 @@ class Client:
         same, self.session, self.password = session == self.session, session, reply.data()
         self.is_read_only = reply.take('?')[0]
         return ('again' if same else 'new') + (', read-only' if self.is_read_only else '')
+
+    def be_impatient(self):
+        """Its next connections wait only a second for an answer."""
+        self.patience_s = 1
+        return 'done'
 
     def accept_read_only(self):
         self.accepts_read_only = True

@@ -49,6 +49,7 @@ connect holder "$follower" 6000
 is "the client has a lock" /lock holder create /lock '' ephemeral
 slow_down $HANG "$follower"
 eventually slowly is_far_behind
+zk holder be_impatient >/dev/null
 check "the client's attempts are refused, and do not keep its lock" eventually slowly has_lost_lock
 speed_up "$follower"
 check "the replica takes clients again" eventually not is_refused holder "$follower"
