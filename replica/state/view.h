@@ -175,6 +175,8 @@ size_t view_write_piece(struct view_bytes *to, const struct data *data, size_t o
 void view_write_left(struct view_bytes *to, uint64_t id, const uint64_t *kept, size_t count);
 void view_write_sums(struct view_bytes *to, const struct node *directory);
 void view_write_locks(struct view_bytes *to, const struct state *state, uint64_t id); /* all locks of a znode */
+/* Writes all locks that a session holds or awaits. No subscription could bring those of a removed znode. */
+void view_write_own_locks(struct view_bytes *to, const struct state *state, uint64_t id);
 void view_write_change(struct view_bytes *to, const struct change *change);
 /* Writes the changes of one entry as a VIEW_MISSED record. */
 void view_write_missed(struct view_bytes *to, const struct changes *changes);

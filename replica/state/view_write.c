@@ -341,6 +341,17 @@ void view_write_lock(struct view_bytes *to, const struct state *state, const str
     end_record(to, &out);
 }
 
+void view_write_own_locks(struct view_bytes *to, const struct state *state, uint64_t id)
+{
+    const struct session *session = session_find(state, id);
+    if (session == NULL)
+        return;
+    for (struct hook *at = session->held.next; at != &session->held; at = at->next)
+        write_entering(to, state, lock_of_own(at));
+    for (struct hook *at = session->waits.next; at != &session->waits; at = at->next)
+        write_entering(to, state, lock_of_own(at));
+}
+
 void view_write_locks(struct view_bytes *to, const struct state *state, uint64_t id)
 {
     const struct locked *locked = locked_find(state, id);

@@ -110,6 +110,7 @@ struct subscriber *subscriber_new(struct subscriptions *subscriptions, const str
     subscriptions->subscribers++;
     view_write_globals(&subscriber->owed, state);
     view_write_session(&subscriber->owed, state, session, version);
+    view_write_own_locks(&subscriber->owed, state, session);
     subscriber_write_room(subscriber, state);
     view_write_position(&subscriber->owed, state, 0, 0);
     subscriptions->owed += subscriber->owed.len;
