@@ -34,6 +34,7 @@ static struct learner *make_learner(const struct client_options *options, struct
         .session_timeout_ms = options->session_timeout_ms ? options->session_timeout_ms : DEFAULT_SESSION_TIMEOUT_MS,
         .op_timeout_ms = options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS,
         .grace_ms = options->grace_ms,
+        .outage_wait_ms = options->outage_wait_ms,
         .host = {host, strlen(host)},
         .pid = (uint32_t)getpid(),
         .noop = {client->encoded.at, client->encoded.len},
@@ -336,6 +337,23 @@ int client_writable(const struct client *client)
     int code = learner_writable(client->learner);
     mutex_unlock(mutex);
     return code;
+}
+
+int client_writable_patiently(struct client *client)
+{
+    mutex_lock(&client->mutex);
+    const int code = client_refused_for_good(client) ? learner_writable(client->learner)
+                                                     : learner_writable_patiently(client->learner);
+    mutex_unlock(&client->mutex);
+    return code;
+}
+
+enum client_outage client_outage(struct client *client)
+{
+    mutex_lock(&client->mutex);
+    const enum client_outage outage = client_refused_for_good(client) ? OUTAGE_FINAL : learner_outage(client->learner);
+    mutex_unlock(&client->mutex);
+    return outage;
 }
 
 struct call {

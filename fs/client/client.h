@@ -82,8 +82,10 @@ struct client_options {
     const char *key_file;
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
     uint32_t grace_ms;                          /* How long after its timeout the session is held in doubt. */
-    bool observer;                              /* no session: no writes */
-    bool asks_only;                             /* nor a tree: client_query alone */
+    /* How long after its start an outage is tolerated (enum client_outage). Up to NO_LEADER_GRACE_MS, none is. */
+    uint32_t outage_wait_ms;
+    bool observer;  /* no session: no writes */
+    bool asks_only; /* nor a tree: client_query alone */
     /* The path of a directory: the tree is a view, which has that directory's names and what is held by
      * client_subscribe. NULL: it is everything. A replica that knows no views gives everything in any case. */
     const char *view;
@@ -155,6 +157,10 @@ bool client_withdraw(struct client *client, uint64_t ticket);
 /* Whether a modifying call would be refused now: ERR_OK, or NO_QUORUM, SESSION_EXPIRED or, of an observer, READ_ONLY.
  */
 int client_writable(const struct client *client);
+/* The same for a patient request (client_terms). */
+int client_writable_patiently(struct client *client);
+/* client_events.idle is called after each change of the result. */
+enum client_outage client_outage(struct client *client);
 /* Submits and waits. Not from the client thread. */
 int client_call(struct client *client, const struct request *request, struct result *result);
 /* ZooKeeper's sync: done is called once the tree shows all that was committed anywhere before this call; or with

@@ -48,6 +48,8 @@ static const char help[] =
     "  session_timeout=TIME   keep the session this long after the host stops responding (1s to 300s; default 10s)\n"
     "  grace=TIME             hold the session in doubt this long after its timeout (up to 24h; default 0)\n"
     "  op_timeout=TIME        fail a write that has no result after this long (1s to 1h; default 10s)\n"
+    "  outage_wait=TIME       let opens, writes and locks wait this long into an outage (2s to 1h; default "
+    "op_timeout)\n"
     "  commit=TIME            commit writes to a file that stays open this often (100ms to 1h; default 1s)\n"
     "  commit=0               commit each write and truncation before its call returns\n"
     "  root=/DIR              mount this directory of the tree instead of its root\n"
@@ -227,6 +229,8 @@ static bool read_own(struct options *options, const char *name, const char *valu
         mount->grace_ms = (uint32_t)read_time(name, value, 0, LIMIT_GRACE_MS);
     else if (!strcmp(name, "op_timeout"))
         mount->op_timeout_ms = (uint32_t)read_time(name, value, 1000, 3600 * 1000);
+    else if (!strcmp(name, "outage_wait"))
+        mount->outage_wait_ms = (uint32_t)read_time(name, value, NO_LEADER_GRACE_MS, 3600 * 1000);
     else if (!strcmp(name, "commit"))
         read_commit(mount, name, value);
     else if (!strcmp(name, "root"))

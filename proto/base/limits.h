@@ -129,7 +129,7 @@
 #define LIMIT_SESSION_TIMEOUT_MAX_MS  300000u
 #define DEFAULT_SESSION_TIMEOUT_MS    10000u
 #define DEFAULT_OP_TIMEOUT_MS         10000u
-#define NO_LEADER_GRACE_MS            2000u  /* without a leader this long, new modifying calls get EROFS */
+#define NO_LEADER_GRACE_MS            2000u  /* without a leader this long, new changes wait or get EROFS */
 #define UNBORN_SILENCE_MS             2000u  /* after a host is silent this long, its new files are shown to all */
 #define UNBORN_NOTICE_MS              15000u /* unless the host has announced that silence at most this long before */
 
@@ -281,6 +281,8 @@
 
 /* The mount. */
 #define LIMIT_HANDLES          65536u        /* open files and directories of one mount */
+#define LIMIT_PAUSED_CALLS     4096u         /* calls that wait for the end of an outage */
+#define LIMIT_UNCHECKED_NAMES  64u           /* names of a file that is opened during a long outage */
 #define LIMIT_STAGED_BYTES     (256u * MIB)  /* staged or in flight, all handles together */
 #define LIMIT_CHECKPOINT_BYTES (1024u * MIB) /* what a reload passes on, mainly the content of open files */
 #define LIMIT_REMOVED_BYTES    (32u * MIB)   /* content of removed files that the kernel knows and nobody has open */

@@ -567,3 +567,8 @@ int view_install(struct state *view, struct bytes records, struct view_step *ste
     drop_lifted(view, step);
     return code;
 }
+
+uint64_t view_own_session(const struct state *view)
+{
+    return view->view_session;
+}

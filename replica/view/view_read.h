@@ -62,4 +62,7 @@ void view_drop_content(struct state *view, uint64_t id);
  * many a file has, wherever they are; 0: one. ERR_OK, also if there is no such directory any more, or ERR_CORRUPT. */
 int view_put(struct state *view, struct node *fresh, uint64_t parent_id, uint32_t names);
 
+/* Returns the session for which the view was loaded, or 0. That session may have ended. */
+uint64_t view_own_session(const struct state *view);
+
 #endif

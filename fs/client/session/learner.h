@@ -36,7 +36,7 @@ struct learner_options {
     bool view;          /* wants to be told only of what it holds */
     bool knows_content; /* as in message_attach */
     bool keeps_syncs;   /* Without a leader, syncs wait until learner_give_up_syncs or their timeout. */
-    uint32_t session_timeout_ms, op_timeout_ms, grace_ms;
+    uint32_t session_timeout_ms, op_timeout_ms, grace_ms, outage_wait_ms;
     struct bytes host; /* ≤ LIMIT_HOST_BYTES; copied */
     uint32_t pid;
     struct bytes noop;                      /* an encoded OP_NOOP; copied */
@@ -153,7 +153,7 @@ void learner_settle_for_reading(struct learner *learner);
 bool learner_reads(const struct learner *learner);
 /* Returns for how long a sign of the leader has been due. */
 uint64_t learner_quiet_ms(const struct learner *learner);
-/* For so long that nothing new may wait for one. */
+/* For so long that only patient requests may wait for one. */
 bool learner_no_leader(const struct learner *learner);
 /* Returns whether there is a reason to try another replica. */
 enum learner_service {
@@ -170,6 +170,10 @@ bool learner_is_at_risk(const struct learner *learner);
 bool learner_is_starved(const struct learner *learner);
 /* What learner_submit would say now, but for TOO_MANY. */
 int learner_writable(const struct learner *learner);
+/* The same for a patient request (client_terms). */
+int learner_writable_patiently(const struct learner *learner);
+/* Never returns OUTAGE_FINAL, because the learner knows only one replica at a time. */
+enum client_outage learner_outage(const struct learner *learner);
 
 /* --- the end --- */
 

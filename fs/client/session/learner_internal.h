@@ -48,7 +48,7 @@ struct learner {
     bool settles, reads; /* for reading: learner_settle_for_reading, learner_reads */
     uint64_t read_ms;    /* when there last was a replica to read from, without a leader; 0: never */
     bool whole;          /* a replica that knows no views is next: it must send everything */
-    uint32_t op_timeout_ms, wanted_timeout_ms, grace_ms, pid;
+    uint32_t op_timeout_ms, wanted_timeout_ms, grace_ms, outage_wait_ms, pid;
     uint8_t host[LIMIT_HOST_BYTES];
     size_t host_len;
     struct bytes noop; /* owned */
@@ -75,6 +75,8 @@ struct learner {
 
     struct client_handover *handover; /* what the next learner will find; NULL: none will come */
     uint64_t inherited;               /* the numbers up to this were given by the one before */
+
+    uint64_t tolerates_until_ms; /* When the current outage becomes OUTAGE_LONG, or 0. */
 
     bool unheard;      /* a sign of the leader is due … */
     uint64_t quiet_ms; /* … for so long */
@@ -129,6 +131,8 @@ void learner_answer(struct learner *learner, uint64_t number, const struct resul
                     struct learner_output *output);
 void learner_fail_sent(struct learner *learner, struct learner_output *output); /* OUTCOME_UNKNOWN */
 void learner_fail_unsent(struct learner *learner, int code, struct learner_output *output);
+/* Fails the requests without a number with NO_QUORUM, except for the patient ones. */
+void learner_fail_impatient(struct learner *learner, struct learner_output *output);
 void learner_time_out_requests(struct learner *learner, struct learner_output *output);
 void learner_resend_syncs(struct learner *learner, struct learner_output *output);
 void learner_synced(struct learner *learner, const struct message_sync *synced, struct learner_output *output);

@@ -43,6 +43,10 @@ void learner_set_state(struct learner *learner, enum client_state state, struct 
 {
     if (learner->state == state)
         return;
+    if (state == CLIENT_CONNECTED)
+        learner->tolerates_until_ms = 0;
+    else if (learner->state == CLIENT_CONNECTED && learner->outage_wait_ms > NO_LEADER_GRACE_MS)
+        learner->tolerates_until_ms = learner->now_ms - learner->quiet_ms + learner->outage_wait_ms;
     learner->state = state;
     struct learner_action *action = learner_output_add(output, LEARNER_STATE);
     action->state.state = state;
@@ -70,6 +74,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     learner->wanted_timeout_ms = options->session_timeout_ms;
     learner->op_timeout_ms = options->op_timeout_ms;
     learner->grace_ms = options->grace_ms;
+    learner->outage_wait_ms = options->outage_wait_ms;
     learner->pid = options->pid;
     if (options->host.len > 0)
         memcpy(learner->host, options->host.at, options->host.len);

@@ -20,6 +20,7 @@ struct pending {
     bool part;            /* It is a part of a draft, and has the ticket of the request that follows the parts. */
     bool has_parts;       /* It is that request. */
     bool overtakes;       /* as in client_terms */
+    bool is_patient;      /* as in client_terms */
     uint64_t tag;         /* as in client_terms */
     struct author author; /* Its pid is 0 for a request that was inherited. */
     client_done done;     /* NULL: nobody waits; it was inherited */

@@ -119,6 +119,29 @@ bool learner_no_leader(const struct learner *learner)
     return learner->quiet_ms >= NO_LEADER_GRACE_MS;
 }
 
+enum client_outage learner_outage(const struct learner *learner)
+{
+    const bool is_writable = learner_writable(learner) == ERR_OK;
+    if (learner->state == CLIENT_CONNECTED && is_writable)
+        return OUTAGE_NONE;
+    /* The state follows a leader's silence only at the next tick. */
+    const bool is_tolerated = learner->state == CLIENT_CONNECTED ? learner->quiet_ms < learner->outage_wait_ms
+                                                                 : learner->now_ms < learner->tolerates_until_ms;
+    if (!is_tolerated || learner->closing)
+        return OUTAGE_LONG;
+    return is_writable ? OUTAGE_BRIEF : OUTAGE_TOLERATED;
+}
+
+int learner_writable_patiently(const struct learner *learner)
+{
+    const int code = learner_writable(learner);
+    const bool has_session = learner->session != 0 && learner->now_ms < session_due_ms(learner);
+    const bool enters_grace = learner->session != 0 && learner->grace_ms != 0 && learner->state != CLIENT_IN_DOUBT;
+    if (code == ERR_NO_QUORUM && (has_session || enters_grace) && learner_outage(learner) == OUTAGE_TOLERATED)
+        return ERR_OK;
+    return code;
+}
+
 void learner_pass_time(struct learner *learner, uint64_t now_ms)
 {
     uint64_t elapsed_ms = now_ms > learner->now_ms ? now_ms - learner->now_ms : 0;
@@ -182,7 +205,10 @@ static void give_up(struct learner *learner, struct learner_output *output)
 {
     if (learner->state == CLIENT_CONNECTED)
         learner_set_state(learner, CLIENT_SUSPENDED, output);
-    learner_fail_unsent(learner, ERR_NO_QUORUM, output);
+    if (learner_writable_patiently(learner) == ERR_OK)
+        learner_fail_impatient(learner, output);
+    else
+        learner_fail_unsent(learner, ERR_NO_QUORUM, output);
     if (!learner->keeps_syncs)
         learner_give_up_syncs(learner, UINT64_MAX, ERR_NO_QUORUM, output);
 }
@@ -236,6 +262,8 @@ uint64_t learner_deadline(const struct learner *learner)
         deadline_ms = number_min(deadline_ms, learner->syncs->deadline_ms);
     if (learner->unheard && !learner_no_leader(learner))
         deadline_ms = number_min(deadline_ms, learner->now_ms + LEARNER_WATCH_MS);
+    if (learner->now_ms < learner->tolerates_until_ms)
+        deadline_ms = number_min(deadline_ms, learner->tolerates_until_ms);
     if (learner->closing)
         deadline_ms = number_min(deadline_ms, learner->close_ms);
     deadline_ms = number_min(deadline_ms, answer_due_ms(learner));

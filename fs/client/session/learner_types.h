@@ -30,6 +30,15 @@ enum client_state {
     CLIENT_IN_DOUBT, /* The session may have expired, and its grace period runs. No request is sent. */
 };
 
+/* The stages of an outage, which lasts while the client is not connected. */
+enum client_outage {
+    OUTAGE_NONE,
+    OUTAGE_BRIEF,     /* All requests are still taken. */
+    OUTAGE_TOLERATED, /* Only patient requests are taken, and only while the session lasts. */
+    OUTAGE_LONG,      /* client_options.outage_wait_ms has passed, or is not set, or the client was never connected. */
+    OUTAGE_FINAL,     /* All replicas refuse the client for good. */
+};
+
 /* Identifies a session. Only the mount knows the secret. */
 struct client_identity {
     uint64_t session; /* 0: none */
@@ -49,6 +58,7 @@ struct client_terms {
     /* The request does not depend on any that is unanswered. It may be sent between the parts of a large request, ahead
      * of all that waits behind that request. The learner needs it encoded with request.beside_draft. */
     bool overtakes;
+    bool is_patient;   /* Without a leader, the request is taken and kept during OUTAGE_TOLERATED too. */
     struct data *body; /* The client sets it to the body of a request with parts, which the learner keeps. Borrowed. */
     uint64_t tag;      /* The key under which the handover records the request, or 0 for none. */
     struct author author; /* If its pid is 0, the author in client_options applies. */

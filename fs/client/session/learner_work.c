@@ -42,6 +42,15 @@ void learner_fail_unsent(struct learner *learner, int code, struct learner_outpu
         fail_request(learner, learner->requests.unsent, code, output);
 }
 
+void learner_fail_impatient(struct learner *learner, struct learner_output *output)
+{
+    for (struct pending *pending = learner->requests.unsent, *next; pending != NULL; pending = next) {
+        next = pending->next;
+        if (!pending->part && !pending->is_patient)
+            fail_with_parts(learner, pending, ERR_NO_QUORUM, output);
+    }
+}
+
 void learner_fail_sent(struct learner *learner, struct learner_output *output)
 {
     while (learner->requests.first != NULL && learner->requests.first->number != 0)
@@ -267,7 +276,7 @@ int learner_submit(struct learner *learner, uint64_t now_ms, const struct bytes 
                    const struct client_terms *terms, client_done done, void *arg, uint64_t *ticket,
                    struct learner_output *output)
 {
-    int code = learner_writable(learner);
+    int code = terms->is_patient ? learner_writable_patiently(learner) : learner_writable(learner);
     if (code == ERR_OK && terms->session != 0 && terms->session != learner->session)
         code = ERR_SESSION_EXPIRED;
     if (code != ERR_OK)
@@ -279,6 +288,7 @@ int learner_submit(struct learner *learner, uint64_t now_ms, const struct bytes 
         requests_add(&learner->requests, requests, count, learner->now_ms + learner->op_timeout_ms);
     pending->done = done;
     pending->arg = arg;
+    pending->is_patient = terms->is_patient;
     pending->late = terms->late;
     pending->body = data_ref(terms->body);
     pending->tag = terms->tag;

@@ -18,6 +18,7 @@ struct checkpoint;
 /* A new section gets the next number. The records of a released section never change. */
 enum checkpoint_section {
     SECTION_VIEW = 1,
+    SECTION_CLAIMS = 2,
     SECTION_END,
 };
 

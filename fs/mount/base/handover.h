@@ -50,6 +50,7 @@ enum handover_handle_bit {
     HANDOVER_SYNCS = 8,      /* It was opened with O_SYNC or O_DSYNC. */
     HANDOVER_LOCKED = 16,    /* it holds a lock, as long as the session lives */
     HANDOVER_LOCK_LOST = 32, /* It held a lock under a session that was lost. */
+    HANDOVER_UNCHECKED = 64, /* It has a fixed origin (files/origin.h). Release 1.4.0 ignores this bit. */
 };
 
 struct handover_handle {

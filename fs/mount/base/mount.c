@@ -22,6 +22,7 @@ void mount_info(const struct mount *mount, struct client_info *info)
     const bool has_ended = info->session && info->session == atomic_load(&mount->ended_session);
     if (info->state == CLIENT_CONNECTED && (has_ended || info->session != atomic_load(&mount->own_session)))
         info->state = CLIENT_EXPIRED;
+    info->in_flight += atomic_load(&mount->paused_calls);
     info->is_stale |= atomic_load(&mount->cached_ns) != 0;
 }
 

@@ -57,6 +57,8 @@ struct mount {
     struct fdtables *fdtables;     /* descriptor tables of callers: fdtable.h */
     struct authors *authors;       /* command names of callers: author.h */
     struct turns *turns;
+    struct pauses *pauses;          /* calls that wait for the end of an outage: pause.h */
+    _Atomic uint64_t paused_calls;  /* their number */
     struct pasts *pasts;            /* directories as they were: past.h */
     struct calls *calls;            /* counts of the kernel's requests: calls.h */
     struct versions *versions;      /* the versions of files that the kernel has, or NULL: versions.h */
@@ -76,7 +78,8 @@ struct mount {
 struct mount *mount_of(fuse_req_t req);
 /* Returns ERR_OK if a modifying call is allowed now, else READ_ONLY, NO_QUORUM or SESSION_EXPIRED. */
 int mount_writable(const struct mount *mount);
-/* Works like client_info, but reports CLIENT_CONNECTED only while the mount accepts changes under that session. */
+/* Works like client_info, but reports CLIENT_CONNECTED only while the mount accepts changes under that session.
+ * `in_flight` includes the paused calls. */
 void mount_info(const struct mount *mount, struct client_info *info);
 /* Reads a znode's stat from the current tree. Returns ERR_OK or ERR_NO_NODE. */
 int mount_stat(struct mount *mount, uint64_t id, struct node_stat *stat);

@@ -132,6 +132,7 @@ int handle_open(struct handle *handle, struct data *data, struct visit *visit)
     handle->left->identity = handle->place.identity;
     handle_mark(handle, HANDOVER_READS, mode->reads);
     handle_mark(handle, HANDOVER_WRITES, mode->writes);
+    handle_mark(handle, HANDOVER_UNCHECKED, handle->origin && handle->origin->is_fixed);
     handle->file = files_open(mount, handle->ino, handle->id, data);
     struct written *written = files_lock(mount);
     struct written_file *file = handle->file->written;
@@ -269,6 +270,7 @@ void handle_end_origin(struct handle *handle)
 {
     origin_free(handle->mount, handle->origin);
     handle->origin = NULL;
+    handle_mark(handle, HANDOVER_UNCHECKED, false);
     written_confirmed(files_lock(handle->mount), handle->descriptor);
     files_unlock(handle->mount);
 }
@@ -316,7 +318,7 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
     bool there = handle->control == CONTROL_NONE ? find_data(mount, handle, &data) : reopen(handle, &data);
     handle->file = files_open(mount, handle->ino, handle->id, data);
     data_unref(data);
-    handle->orphaned = !there;
+    handle->orphaned = !there || (bits & HANDOVER_UNCHECKED);
     handle->place.pid = left->tgid;
     handle->place.identity = left->identity;
     handle->mode =

@@ -35,8 +35,9 @@ struct handle {
     struct file *opened;
     struct listing *listing; /* a directory's names, once they were asked for */
 
+    _Atomic uint64_t claim; /* The claim (claim.h) of its last lock while the file had a name, or 0. */
     _Atomic bool lock_lost; /* A lock was lost with its session, so all further writes and locks fail. */
-    bool orphaned;          /* The file was removed, and its content was lost with a worker that was killed. */
+    bool orphaned;          /* A removed file's content, or an unchecked path, was lost with a worker. */
 
     int number;           /* Its last known number in a process, or NO_NUMBER. The lock of file.h protects it. */
     pid_t writer;         /* The thread that wrote last, or 0. */

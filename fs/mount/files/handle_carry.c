@@ -31,6 +31,11 @@ struct carried_handle {
     struct carried_descriptor descriptor;
 };
 
+/* The claim of a file that has lost its name. The list ends with its section, which is mostly not written at all. */
+struct carried_claim {
+    uint64_t fh, claim;
+};
+
 struct handle_walk {
     struct mount *mount;
     struct checkpoint *checkpoint;
@@ -78,6 +83,7 @@ static void export_directory(const struct handle *handle, struct checkpoint *che
     checkpoint_end_list(checkpoint);
 }
 
+/* After handles_settle, a path that is still unchecked has failed its check. Its handle must never take a lock. */
 static void export_handle(const struct handle *handle, struct checkpoint *checkpoint)
 {
     struct carried_handle record = {.fh = handle->fh,
@@ -88,10 +94,13 @@ static void export_handle(const struct handle *handle, struct checkpoint *checkp
                                     .author = handle->author,
                                     .number = handle->number,
                                     .writer = handle->writer,
-                                    .orphaned = handle->orphaned};
+                                    .orphaned = handle->orphaned || handle_is_marked(handle, HANDOVER_UNCHECKED)};
     struct data *kept = written_export_descriptor(handle->descriptor, &record.descriptor);
     checkpoint_put(checkpoint, &record, sizeof record);
     checkpoint_put_data(checkpoint, kept);
+    const struct carried_claim claim = {handle->fh, atomic_load(&handle->claim)};
+    if (claim.claim && file_has_no_name(written_file_facts(handle->file->written).state))
+        checkpoint_put(checkpoint_section(checkpoint, SECTION_CLAIMS), &claim, sizeof claim);
 }
 
 static void export_open_file(const struct file *file, struct checkpoint *checkpoint)
@@ -208,6 +217,17 @@ static void import_open_file(struct handle_import *import, const struct carried_
     unnamed_room_count(files_unnamed_room(mount), file, record->unnamed_bytes);
     files_set_closing(mount, file, record->is_closing);
     files_leave(mount, file);
+}
+
+void handles_import_claims(struct mount *mount, struct checkpoint *checkpoint)
+{
+    struct checkpoint *section = checkpoint_section(checkpoint, SECTION_CLAIMS);
+    for (struct carried_claim record; checkpoint_next(section, &record, sizeof record);) {
+        struct handle *handle = handle_lock(mount, record.fh);
+        assert(handle);
+        atomic_store(&handle->claim, record.claim);
+        handle_unlock(handle);
+    }
 }
 
 void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives)

@@ -122,7 +122,7 @@ int handle_may_write(struct handle *handle, uint64_t before, uint64_t after, uin
         return code;
     if (handle_lost(handle))
         return ERR_SESSION_EXPIRED;
-    code = is_unnamed ? ERR_OK : mount_writable(mount);
+    code = is_unnamed ? ERR_OK : client_writable_patiently(mount->client);
     if (code != ERR_OK)
         return code;
     if (!file_size_fits(mount, before, after))

@@ -26,24 +26,42 @@ void origins_free(struct origins *origins)
     free(origins);
 }
 
-struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t cwd, int flags)
+static struct origin *add_origin(fuse_req_t req, const struct origin *begun)
 {
     struct mount *mount = mount_of(req);
-    struct route route;
-    if (!route_find(mount, file->id, cwd, &route))
-        return NULL;
-    struct origin *origin = mem_alloc(sizeof *origin);
-    *origin = (struct origin){.route = route,
-                              .opener = *fuse_req_ctx(req),
-                              .flags = flags,
-                              .mode = file->mode,
-                              .session = atomic_load(&mount->own_session),
-                              .last_sent = atomic_load(&mount->handover->client.last_number),
-                              .times = {.opened_wall_ns = clock_wall_ns(), .opened_ns = clock_ns()}};
+    struct origin *origin = mem_copy(begun, sizeof *begun);
+    origin->opener = *fuse_req_ctx(req);
+    origin->session = atomic_load(&mount->own_session);
+    origin->last_sent = atomic_load(&mount->handover->client.last_number);
+    origin->times = (struct origin_times){.opened_wall_ns = clock_wall_ns(), .opened_ns = clock_ns()};
     mutex_lock(&mount->origins->lock);
     DL_APPEND(mount->origins->list, origin);
     mutex_unlock(&mount->origins->lock);
     return origin;
+}
+
+struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t cwd, int flags)
+{
+    struct origin origin = {.flags = flags, .mode = file->mode};
+    return route_find(mount_of(req), file->id, cwd, &origin.route) ? add_origin(req, &origin) : NULL;
+}
+
+/* The kernel does not say by which name it has come to the file, so all names are checked. */
+struct origin *origin_new_fixed(fuse_req_t req, const struct trail *trail, uint64_t cwd)
+{
+    struct mount *mount = mount_of(req);
+    struct route routes[LIMIT_UNCHECKED_NAMES + TRAIL_ZNODES];
+    const size_t links = trail->count - 1;
+    size_t count = route_find_all(mount, trail->ids[links], cwd, routes, LIMIT_UNCHECKED_NAMES);
+    if (!count)
+        return NULL;
+    for (size_t i = 0; i < links; i++)
+        count += route_find(mount, trail->ids[i], cwd, &routes[count]);
+    const struct origin origin = {.route = routes[0],
+                                  .is_fixed = true,
+                                  .other_routes = mem_copy(routes + 1, (count - 1) * sizeof *routes),
+                                  .other_count = count - 1};
+    return add_origin(req, &origin);
 }
 
 void origin_free(struct mount *mount, struct origin *origin)
@@ -54,6 +72,9 @@ void origin_free(struct mount *mount, struct origin *origin)
     DL_DELETE(mount->origins->list, origin);
     mutex_unlock(&mount->origins->lock);
     route_clear(&origin->route);
+    for (size_t i = 0; i < origin->other_count; i++)
+        route_clear(&origin->other_routes[i]);
+    free(origin->other_routes);
     free(origin);
 }
 

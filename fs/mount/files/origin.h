@@ -3,7 +3,10 @@
  * The ordinary write, O_TRUNC or O_APPEND, opens its file without a round trip, so another host may have removed or
  * moved the file just before. The handle's first commit checks the path. If the check fails, the mount has to know what
  * came first. A change after the open leaves the descriptor with its file, as on a local disk. After a change before
- * the open, the descriptor moves to the file that the path names now (ops/commit/origin_commit.h). */
+ * the open, the descriptor moves to the file that the path names now (ops/commit/origin_commit.h).
+ *
+ * An open with O_RDWR goes without a round trip only in a long outage. Its descriptor may have read the file, and so
+ * cannot move: its origin is *fixed*. */
 #ifndef PACT_ORIGIN_H
 #define PACT_ORIGIN_H
 
@@ -25,6 +28,10 @@ struct origin_times {
 
 struct origin {
     struct route route;
+    bool is_fixed;
+    /* A fixed origin owns the paths of the file's other names, and of the symlinks that the opener has read. */
+    struct route *other_routes;
+    size_t other_count;
     struct fuse_ctx opener;
     int flags;     /* The flags of the open. */
     uint32_t mode; /* The mode of the file that was opened. */
@@ -44,6 +51,8 @@ void origins_free(struct origins *origins); /* Call it after the handles are fre
 /* Returns the origin of an open of a file, or NULL if its path cannot be checked. Call it inside the gate of cache.h.
  * `cwd` is the caller's working directory, or 0. */
 struct origin *origin_new(fuse_req_t req, const struct node_stat *file, uint64_t cwd, int flags);
+/* Does the same for a fixed origin. The trail ends with the file. */
+struct origin *origin_new_fixed(fuse_req_t req, const struct trail *trail, uint64_t cwd);
 void origin_free(struct mount *mount, struct origin *origin); /* NULL is allowed */
 
 /* Returns whether the path needs no check any more, because this mount has removed or moved the file since the open. */

@@ -51,12 +51,11 @@ static bool measure(const struct mount *mount, const struct state *state, const 
     return false;
 }
 
-bool route_find(struct mount *mount, uint64_t id, uint64_t cwd, struct route *route)
+static bool route_of_name(const struct mount *mount, const struct state *state, const struct node *node, uint64_t cwd,
+                          struct route *route)
 {
     size_t len;
     *route = (struct route){0};
-    const struct state *state = client_lock(mount->client);
-    const struct node *node = state_node(state, id);
     const bool found = measure(mount, state, node, cwd, route, &len);
     if (found) {
         route->path = mem_new(len + 1);
@@ -68,10 +67,30 @@ bool route_find(struct mount *mount, uint64_t id, uint64_t cwd, struct route *ro
             route->path[--len] = '/';
         len -= name.len;
         memcpy(route->path + len, name.at, name.len);
-        route->ids[i] = i ? node_own_id(node) : id;
+        route->ids[i] = node_own_id(node_znode(node));
     }
+    return found;
+}
+
+bool route_find(struct mount *mount, uint64_t id, uint64_t cwd, struct route *route)
+{
+    const struct state *state = client_lock(mount->client);
+    const bool found = route_of_name(mount, state, state_node(state, id), cwd, route);
     client_unlock(mount->client);
     return found;
+}
+
+size_t route_find_all(struct mount *mount, uint64_t id, uint64_t cwd, struct route *routes, size_t room)
+{
+    size_t count = 0;
+    const struct state *state = client_lock(mount->client);
+    const struct node *name = state_node(state, id);
+    for (; name && count < room; name = node_next_name(name))
+        count += route_of_name(mount, state, name, cwd, &routes[count]);
+    client_unlock(mount->client);
+    while (name && count)
+        route_clear(&routes[--count]);
+    return count;
 }
 
 void route_clear(struct route *route)

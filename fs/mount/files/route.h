@@ -23,6 +23,8 @@ struct route {
  * root. Returns false if there is nothing to check: the znode is that directory, is not in the view, or has a path
  * beyond LIMIT_PATH_BYTES. */
 bool route_find(struct mount *mount, uint64_t id, uint64_t cwd, struct route *route);
+/* Does the same for each name that the view has of a znode. Returns the number of paths, or 0 if they exceed `room`. */
+size_t route_find_all(struct mount *mount, uint64_t id, uint64_t cwd, struct route *routes, size_t room);
 void route_clear(struct route *route);
 /* Returns the operation that fails with ERR_BAD_VERSION unless the path leads to the znode. It borrows the path. */
 struct request route_check(const struct route *route);

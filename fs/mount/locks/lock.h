@@ -35,6 +35,8 @@ void locks_restore(struct locks *locks);
 bool locks_are_idle(struct locks *locks, size_t *parked);
 /* Returns whether an interrupted request will lose its place in the queue unless it is read again soon. */
 bool locks_expect_restart(struct locks *locks);
+/* Returns whether a signal has just interrupted this request, so that lock_ask would resume its wait. */
+bool locks_keep_place(struct locks *locks, const struct op_lock *op);
 /* Tells that the kernel's calls are read again after a pause, in which a RELEASE or a repeated call may have waited. */
 void locks_resume(struct locks *locks);
 

@@ -69,10 +69,18 @@ void held_lock_trim(struct locks *locks, struct held_lock *held_lock)
     lock_node_drop(locks, node);
 }
 
-int lock_holders_note(struct locks *locks, const struct handle *handle, const struct op_lock *op,
+uint64_t lock_claim(struct handle *handle, const struct op_lock *op)
+{
+    const uint64_t claim = claim_of_lock(handle->mount, op->id, op->space);
+    if (claim)
+        atomic_store(&handle->claim, claim);
+    return claim_in_space(atomic_load(&handle->claim), op->space);
+}
+
+int lock_holders_note(struct locks *locks, struct handle *handle, const struct op_lock *op,
                       struct lock_holders *holders)
 {
-    *holders = (struct lock_holders){.claim = claim_of_lock(locks->mount, op->id, op->space)};
+    *holders = (struct lock_holders){.claim = lock_claim(handle, op)};
     int code = holders_note(locks->mount, (pid_t)op->pid, 0, ASKS, &holders->asker);
     if (code != ERR_TOO_MANY && handle->place.identity)
         code = holders_note(locks->mount, handle->mode.opener, handle->place.identity, ASKS, &holders->opener);

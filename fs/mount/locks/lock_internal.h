@@ -141,10 +141,12 @@ struct held_lock *held_locks_on(struct locks *locks, uint64_t id);
 struct wait *waits_on(struct locks *locks, uint64_t id);
 struct held_lock *held_lock_get(struct lock_node *node, struct handle *handle, const struct op_lock *op);
 /* Registers the asker and the opener before a lock is requested. Returns NO_LOCKS if there are too many holders. */
-int lock_holders_note(struct locks *locks, const struct handle *handle, const struct op_lock *op,
+int lock_holders_note(struct locks *locks, struct handle *handle, const struct op_lock *op,
                       struct lock_holders *holders);
 /* Undoes lock_holders_note for a lock that was never granted. */
 void lock_holders_drop(struct locks *locks, const struct lock_holders *holders);
+/* Returns the claim of a lock. A file that has lost its name keeps the claim that the handle has noted before. */
+uint64_t lock_claim(struct handle *handle, const struct op_lock *op);
 void held_lock_grant(struct locks *locks, struct held_lock *held_lock,
                      struct lock_holders *holders); /* Marks the lock as granted, and takes over `holders`. */
 /* Does the same for a lock from before a reload, which moves no reader on. */

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "fs/mount/locks/lock_internal.h"
-#include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/holder.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -41,10 +40,10 @@ static struct found find_all(struct mount *mount)
 
 /* The process that asked for a held lock may have ended long ago, as flock(1) does, and its pid may be reused. A waiter
  * is still in its call, so its pid is valid. */
-static struct lock_holders find_holders(struct locks *locks, const struct handle *handle, const struct lock_info *info)
+static struct lock_holders find_holders(struct locks *locks, struct handle *handle, const struct lock_info *info)
 {
-    struct lock_holders holders = {.claim = claim_of_lock(locks->mount, info->id, info->space)};
     const struct op_lock op = lock_op_of(info);
+    struct lock_holders holders = {.claim = lock_claim(handle, &op)};
     const struct handover_handle *left = handle->left;
     if (info->waiting)
         lock_holders_note(locks, handle, &op, &holders);

@@ -247,19 +247,34 @@ static bool is_same_request(const struct op_lock *a, const struct op_lock *b)
            a->handle == b->handle && a->start == b->start && a->end == b->end;
 }
 
+/* The caller holds the mutex. */
+static struct wait *find_kept(struct locks *locks, const struct op_lock *op)
+{
+    struct wait *wait;
+    DL_FOREACH(waits_on(locks, op->id), wait)
+    {
+        if (wait->until_ms && is_same_request(&wait->op, op))
+            break;
+    }
+    return wait;
+}
+
+bool locks_keep_place(struct locks *locks, const struct op_lock *op)
+{
+    mutex_lock(&locks->mutex);
+    const bool is_kept = find_kept(locks, op);
+    locks_leave(locks);
+    return is_kept;
+}
+
 /* Resumes the kept wait if a signal has just interrupted the same request, or else creates a wait. The caller gets a
  * reference. */
 static struct wait *wait_begin(struct handle *handle, const struct op_lock *op, const struct lock_holders *holders,
                                bool *is_new)
 {
     struct locks *locks = handle->mount->locks;
-    struct wait *wait;
     mutex_lock(&locks->mutex);
-    DL_FOREACH(waits_on(locks, op->id), wait)
-    {
-        if (wait->until_ms && is_same_request(&wait->op, op))
-            break;
-    }
+    struct wait *wait = find_kept(locks, op);
     *is_new = !wait;
     if (!wait) {
         wait = wait_new(locks, handle, op, holders);
@@ -299,7 +314,7 @@ static void wait_submit(struct wait *wait, const struct op_lock *op, uint64_t se
 {
     struct locks *locks = wait->locks;
     struct request request = {.kind = OP_LOCK, .lock = *op};
-    struct client_terms terms = {.session = session, .late = true};
+    struct client_terms terms = {.session = session, .late = true, .is_patient = true};
     waits_supersede(wait);
     releases_run(locks, op->id); /* an older unlock goes first */
     mutex_lock(&locks->mutex);
@@ -413,7 +428,7 @@ void waits_end(struct locks *locks)
     while ((wait = take_any(locks))) {
         wait_settle(wait, 0, ERR_SESSION_EXPIRED);
         mutex_lock(&locks->mutex);
-        wait_unlist(wait);
+        wait_unlist(wait); /* NOLINT(clang-analyzer-unix.Malloc): take_any has taken a reference. */
         wait_unref(wait);
         locks_leave(locks);
     }

@@ -1,9 +1,11 @@
 #include "fs/mount/ops/edit_request.h"
 
+#include <fcntl.h>
 #include <string.h>
 
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
 
@@ -36,6 +38,12 @@ static void finish_fetch(struct call *call, const struct result *result)
     struct file *file = files_open(call->mount, call->parent, call->awaited, NULL);
     files_lock(call->mount);
     files_leave(call->mount, file);
+    if (result->code != ERR_OK && pause_is_due(call->req, PAUSE_THROUGHOUT)) {
+        struct edit_request *request = call->copy;
+        request->step = EDIT_NEEDS_CONTENT;
+        pause_await(park_edit(call->req, request, finish_edit_step), PAUSE_THROUGHOUT);
+        return;
+    }
     finish_edit_step(call, result);
 }
 
@@ -108,6 +116,13 @@ static void await_step(fuse_req_t req, struct handle *handle, const struct edit_
         visits_wait(call, call->parent, &(struct visit){.kind = VISIT_RESTARTS});
 }
 
+/* A buffer takes writes during an election. Later in an outage, it would probably be lost with the session. */
+static enum pause_span span_of_edit(const struct mount *mount, const struct edit_request *request)
+{
+    const bool commits = request->edit.kind == EDIT_APPEND || (request->fi.flags & O_DSYNC) || mount->writes_through;
+    return commits ? PAUSE_THROUGHOUT : PAUSE_LATE;
+}
+
 void edit_request_run(fuse_req_t req, struct edit_request *request)
 {
     struct handle *handle = handle_lock(mount_of(req), request->fi.fh);
@@ -118,6 +133,12 @@ void edit_request_run(fuse_req_t req, struct edit_request *request)
     if (request->edit.data.len && commit_resumed(handle)) {
         handle_unlock(handle);
         fuse_reply_write(req, request->edit.data.len);
+        return;
+    }
+    const enum pause_span span = span_of_edit(handle->mount, request);
+    if (!request->fi.writepage && pause_is_due_for(req, handle, span)) {
+        handle_unlock(handle);
+        pause_await(park_edit(req, request, finish_edit_step), span);
         return;
     }
     while (request->step != EDIT_IS_READY) {

@@ -10,6 +10,7 @@
 #include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/author.h"
@@ -27,6 +28,8 @@ static int refusal(fuse_req_t req, const struct handle *handle)
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
     int code = mount_may_claim(req, claim_of_lock(mount, handle->id, LOCK_FLOCK));
+    if (code == ERR_NO_QUORUM)
+        code = client_writable_patiently(mount->client);
     if (code != ERR_OK)
         return code;
     const struct state *state = client_lock(mount->client);
@@ -154,6 +157,33 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     submit_lock(handle, req, op);
 }
 
+static void lock_after_pause(struct call *call);
+
+/* A call that a signal has restarted must get back to its place in the queue. Takes over the handle's lock and
+ * reference. */
+static void begin_lock(struct handle *handle, fuse_req_t req, const struct op_lock *op)
+{
+    const bool needs_replica = !unnamed_is(op->id) && !handle_lost(handle);
+    if (!needs_replica || !pause_is_due(req, PAUSE_THROUGHOUT) || locks_keep_place(handle->mount->locks, op)) {
+        ask_lock(handle, req, op);
+        return;
+    }
+    struct call *call = pause_call(req, lock_after_pause, NULL, 0);
+    call->fi.fh = handle->fh;
+    call->lock = *op;
+    handle_unlock(handle);
+    pause_await(call, PAUSE_THROUGHOUT);
+}
+
+static void lock_after_pause(struct call *call)
+{
+    struct handle *handle = handle_of(call->req, &call->fi);
+    if (!handle)
+        return;
+    call->lock.id = handle->id;
+    begin_lock(handle, call->req, &call->lock);
+}
+
 static void finish_unlock(struct call *call, const struct result *result)
 {
     locks_unlock(call->mount->locks, &call->unlock, call->req, result->code);
@@ -199,7 +229,7 @@ void op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int ope
     if (operation & LOCK_UN)
         unlock(handle, req, &all);
     else
-        ask_lock(handle, req, &op);
+        begin_lock(handle, req, &op);
 }
 
 /* Converts a struct flock. A range that runs to the end of the file ends at INT64_MAX. */
@@ -229,7 +259,7 @@ void op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct 
     if (lock->l_type == F_UNLCK)
         unlock(handle, req, &range);
     else
-        ask_lock(handle, req, &op);
+        begin_lock(handle, req, &op);
 }
 
 /* --- F_GETLK --- */

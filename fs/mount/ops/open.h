@@ -13,6 +13,7 @@ struct opening {
     struct fuse_file_info fi;
     struct content_wait content;
     bool spares_content; /* It appends or rewrites, and does without the old content. */
+    bool is_unchecked;   /* It goes on in a long outage, with a fixed origin. */
     bool made;           /* the call has created the file, which is unborn */
     bool current;       /* The call's path led to the file at some time during the call. The file may be gone by now. */
     bool repeated;      /* the kernel may be repeating the call, and would not do that a second time */

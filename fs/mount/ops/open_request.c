@@ -5,7 +5,9 @@
  *  2. A round trip brings the view up to date, or asks whether the key may write the file.
  *  3. The view gets what it lacks: the sums for a quota, and the file's content (content.h).
  *  4. The handle is made, unless the open has to wait for a rewrite and goes back to step 3. With commit=0 its
- *     truncation is committed. */
+ *     truncation is committed.
+ *
+ * An open for writing that meets an outage waits (common/pause.h), and goes back to step 2. */
 #include <errno.h>
 
 #include "fs/mount/base/inode_attr.h"
@@ -20,17 +22,20 @@
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/open.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/claim.h"
+#include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "replica/state/access/access.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/principal.h"
+#include "replica/view/view_read.h"
 
 /* Returns a call that carries the opening to the next step. */
 static struct call *carry(struct call *call, const struct opening *opening)
@@ -43,6 +48,15 @@ static struct call *carry(struct call *call, const struct opening *opening)
 static uint64_t znode_to_open(const struct mount *mount, fuse_ino_t ino)
 {
     return control_is(ino) ? control_id(ino) : znode_of(mount, ino);
+}
+
+static bool handle_outage(fuse_req_t req, struct opening *opening);
+
+/* Returns whether the open goes on although a step has failed with this code. The opening has no origin. */
+static bool outlasts_error(fuse_req_t req, struct opening *opening, int code)
+{
+    const bool lacks_replica = code == ERR_NO_QUORUM || code == ERR_OUTCOME_UNKNOWN || code == ERR_SESSION_EXPIRED;
+    return lacks_replica && open_writes(opening->fi.flags) && !opening->is_unchecked && handle_outage(req, opening);
 }
 
 /* --- making the handle --- */
@@ -66,6 +80,8 @@ static void open_now(fuse_req_t req, struct opening *opening)
     const struct fuse_file_info *fi = &opening->fi;
     struct visit visit = files_visit(mount, fuse_req_ctx(req)->pid, true, opening->began_ms);
     int code = open_handle(req, opening, &visit);
+    if (outlasts_error(req, opening, code))
+        return;
     if (code == ERR_BUSY)
         visits_wait(carry(call_new(req, finish_visit), opening), opening->ino, &visit);
     else if (code != ERR_OK)
@@ -78,14 +94,16 @@ static void open_now(fuse_req_t req, struct opening *opening)
 
 /* --- what the view lacks --- */
 
-/* Ends the open if what it waited for has not come. */
+/* Ends or pauses the open if what it waited for has not come. */
 static bool has_come(struct call *call, const struct result *result)
 {
-    const struct opening *opening = call->copy;
+    struct opening *opening = call->copy;
     if (result->code == ERR_OK)
         return true;
     origin_free(call->mount, opening->origin);
-    reply_code(call->req, result->code);
+    opening->origin = NULL;
+    if (!outlasts_error(call->req, opening, result->code))
+        reply_code(call->req, result->code);
     return false;
 }
 
@@ -149,15 +167,17 @@ static void open_with_sums(fuse_req_t req, struct opening *opening)
 /* --- opens for writing --- */
 
 /* Returns whether the grants known to this mount let it write the file. An older replica reports no grants. */
-static bool is_granted_writing(const struct mount *mount, fuse_ino_t ino)
+static enum answer is_granted_writing(const struct mount *mount, fuse_ino_t ino)
 {
     struct session_info session;
     struct principal_info principal;
     const struct state *state = client_lock(mount->client);
     const struct node *node = state_node(state, znode_of(mount, ino));
-    const bool granted = node && state_session(state, atomic_load(&mount->own_session), &session) &&
-                         state_principal(state, session.principal, &principal) && principal.grant_count &&
-                         principal_may(state, session.principal, node, ACL_WRITE);
+    const uint64_t own = atomic_load(&mount->own_session);
+    enum answer granted = ANSWER_UNKNOWN;
+    if (node && state_session(state, own ? own : view_own_session(state), &session) &&
+        state_principal(state, session.principal, &principal) && principal.grant_count)
+        granted = principal_may(state, session.principal, node, ACL_WRITE) ? ANSWER_YES : ANSWER_NO;
     client_unlock(mount->client);
     return granted;
 }
@@ -170,7 +190,13 @@ static bool open_is_judged(const struct mount *mount, fuse_ino_t ino)
     if (control_is(ino) || unnamed_is(ino) || mount->read_only)
         return false;
     client_info(mount->client, &info);
-    return info.judged && !(info.state == CLIENT_CONNECTED && is_granted_writing(mount, ino));
+    return info.judged && !(info.state == CLIENT_CONNECTED && is_granted_writing(mount, ino) == ANSWER_YES);
+}
+
+static void repeat_open(fuse_req_t req, const struct opening *opening)
+{
+    retry_expect(req, znode_to_open(mount_of(req), opening->ino));
+    fuse_reply_err(req, ESTALE);
 }
 
 /* The view now has every change that had returned before the open. If one of them has moved the file, or something on
@@ -181,14 +207,12 @@ static void finish_round_trip(struct call *call, const struct result *result)
     struct opening *opening = call->copy;
     const bool may_write = result->code == ERR_OK || result->code == ERR_NO_NODE;
     const bool answered = may_write || result->code == ERR_ACCESS; /* The file may have left the grant. */
-    if (answered && !opening->repeated && routes_have_moved(call->mount, &opening->trail)) {
-        retry_expect(call->req, znode_to_open(call->mount, opening->ino));
-        fuse_reply_err(call->req, ESTALE);
-    } else if (!may_write) {
-        reply_code(call->req, result->code);
-    } else {
+    if (answered && !opening->repeated && routes_have_moved(call->mount, &opening->trail))
+        repeat_open(call->req, opening);
+    else if (may_write)
         open_with_sums(call->req, opening);
-    }
+    else if (!outlasts_error(call->req, opening, result->code))
+        reply_code(call->req, result->code);
 }
 
 /* Programs seldom check the result of close(2), so ask the replicas at open whether the file may be written. */
@@ -227,10 +251,12 @@ static struct origin *find_origin(fuse_req_t req, const struct opening *opening,
 {
     struct mount *mount = mount_of(req);
     const uint64_t cwd = file->parent == mount->root ? 0 : process_cwd(fuse_req_ctx(req)->pid, mount->device);
+    const uint64_t base = cwd ? znode_of(mount, cwd) : 0;
     struct origin *origin = NULL;
     cache_begin_read(mount->cache);
     if (opening->repeated || !routes_have_moved(mount, &opening->trail))
-        origin = origin_new(req, file, cwd ? znode_of(mount, cwd) : 0, opening->fi.flags);
+        origin = opening->is_unchecked ? origin_new_fixed(req, &opening->trail, base)
+                                       : origin_new(req, file, base, opening->fi.flags);
     cache_end_read(mount->cache);
     return origin;
 }
@@ -245,16 +271,12 @@ static bool is_in_doubt(fuse_req_t req, const struct opening *opening, struct no
 }
 
 /* An open for writing must find the file that its path names now, whatever this host has seen so far. */
-static void open_to_write(fuse_req_t req, struct opening *opening)
+static void check_path(fuse_req_t req, struct opening *opening)
 {
     struct mount *mount = mount_of(req);
-    const uint64_t id = znode_to_open(mount, opening->ino);
     struct node_stat file;
-    opening->repeated = retry_must_sync(req);
-    opening->current = retry_take(req, id) == RETRY_CURRENT;
-    opening->repeated |= opening->current;
-    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &opening->trail);
-    opening->trail.ids[opening->trail.count++] = id;
+    if (handle_outage(req, opening))
+        return;
     if (open_is_judged(mount, opening->ino)) {
         open_judged(req, opening);
         return;
@@ -266,6 +288,80 @@ static void open_to_write(fuse_req_t req, struct opening *opening)
         call_sync(carry(call_new(req, finish_round_trip), opening));
     else
         open_with_sums(req, opening);
+}
+
+static void open_to_write(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    const uint64_t id = znode_to_open(mount, opening->ino);
+    opening->repeated = retry_must_sync(req);
+    opening->current = retry_take(req, id) == RETRY_CURRENT;
+    opening->repeated |= opening->current;
+    routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &opening->trail);
+    opening->trail.ids[opening->trail.count++] = id;
+    check_path(req, opening);
+}
+
+/* --- opens for writing during an outage --- */
+
+/* A database that cannot open its file with O_RDWR opens it for reading, and stays read-only after the outage. Such an
+ * open changes nothing, so its path can be checked later. */
+static bool may_go_unchecked(fuse_req_t req, const struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    const bool only_opens = (opening->fi.flags & (O_ACCMODE | O_TRUNC | O_APPEND)) == O_RDWR;
+    if (!only_opens || control_is(opening->ino) || unnamed_is(opening->ino) || mount->linearizable || mount->read_only)
+        return false;
+    if (client_outage(mount->client) != OUTAGE_LONG || mount_writable(mount) == ERR_OK)
+        return false;
+    const uint64_t claim = claim_of_lock(mount, znode_of(mount, opening->ino), LOCK_FLOCK);
+    return fence_check_claim(req, claim) == ERR_OK && route_can_check(mount) &&
+           is_granted_writing(mount, opening->ino) != ANSWER_NO;
+}
+
+static void open_unchecked(fuse_req_t req, struct opening *opening)
+{
+    struct mount *mount = mount_of(req);
+    struct node_stat file;
+    opening->is_unchecked = true;
+    if (mount_stat(mount, znode_of(mount, opening->ino), &file) == ERR_OK)
+        opening->origin = find_origin(req, opening, &file);
+    if (opening->origin)
+        open_with_sums(req, opening);
+    else if (!opening->repeated)
+        repeat_open(req, opening);
+    else
+        reply_code(req, ERR_NO_QUORUM);
+}
+
+/* With consistency=open, the descriptor may read stale data only if a read-only descriptor may. */
+static void finish_unchecked_sync(struct call *call, const struct result *result)
+{
+    if (result->code == ERR_OK || close_to_open_gives_up(call->mount, result))
+        open_unchecked(call->req, call->copy);
+    else
+        reply_code(call->req, result->code);
+}
+
+static void open_after_pause(struct call *call)
+{
+    check_path(call->req, call->copy);
+}
+
+/* Returns whether it has taken the open over. */
+static bool handle_outage(fuse_req_t req, struct opening *opening)
+{
+    if (pause_is_due(req, PAUSE_THROUGHOUT)) {
+        pause_await(pause_call(req, open_after_pause, opening, sizeof *opening), PAUSE_THROUGHOUT);
+        return true;
+    }
+    if (!may_go_unchecked(req, opening))
+        return false;
+    if (mount_of(req)->close_to_open)
+        call_sync_or_give_up(carry(call_new(req, finish_unchecked_sync), opening));
+    else
+        open_unchecked(req, opening);
+    return true;
 }
 
 /* --- the request --- */

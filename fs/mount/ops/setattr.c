@@ -18,6 +18,7 @@
 #include "fs/mount/ops/common/attr.h"
 #include "fs/mount/ops/common/by_path.h"
 #include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
@@ -177,6 +178,7 @@ static void submit_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
     if (set.mask)
         change->ops[change->count++] = (struct request){.kind = OP_SET_ATTR, .set_attr = set};
     change->finish = finish_setattr;
+    change->is_patient = pause_suits_attributes(mount, change->id);
     buffered_attr_submit(req, ino, change);
 }
 
@@ -290,10 +292,17 @@ enum {
                FUSE_SET_ATTR_MTIME | FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW
 };
 
+static void change_after_pause(struct call *call);
+
 static void check_and_change(fuse_req_t req, fuse_ino_t ino, struct stat attr, int to_set, enum retry retry)
 {
     struct mount *mount = mount_of(req);
     const uint64_t id = znode_of(mount, ino);
+    if (pause_is_due(req, PAUSE_THROUGHOUT) && pause_suits_attributes(mount, id)) {
+        const struct parked_attr parked = {ino, attr, to_set, retry};
+        pause_await(pause_call(req, change_after_pause, &parked, sizeof parked), PAUSE_THROUGHOUT);
+        return;
+    }
     int code = check(req, id, &attr, to_set);
     if (code == ERR_OK && (to_set & FUSE_SET_ATTR_SIZE) && !may_resize(mount, id, (uint64_t)attr.st_size))
         code = ERR_TOO_BIG;
@@ -301,6 +310,13 @@ static void check_and_change(fuse_req_t req, fuse_ino_t ino, struct stat attr, i
         reply_code(req, code);
     else
         change_attr(req, ino, &attr, to_set, retry);
+}
+
+static void change_after_pause(struct call *call)
+{
+    const struct parked_attr *parked = call->copy;
+    routes_resume(call->mount->routes);
+    check_and_change(call->req, parked->ino, parked->attr, parked->to_set, parked->retry);
 }
 
 static void make_resize(fuse_req_t req, struct handle *handle, const struct edit_request *request)

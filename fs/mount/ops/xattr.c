@@ -15,6 +15,7 @@
 #include "fs/mount/ops/common/acl_text.h"
 #include "fs/mount/ops/common/by_path.h"
 #include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
@@ -218,25 +219,34 @@ void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
     free(names);
 }
 
-/* Checks that the caller may change an attribute of this name. */
-static int check_change(fuse_req_t req, fuse_ino_t ino, const char *name)
+/* Checks that an attribute of this name can be changed. */
+static int check_name(fuse_ino_t ino, const char *name)
 {
-    struct node_stat stat;
     if (!has_prefix(name, USER))
         return ERR_NOT_SUPPORTED;
     if (!strcmp(name, USER))
         return ERR_INVALID;
     if (!strcmp(name, SPECIAL_XATTR) || control_is(ino))
         return ERR_NOT_PERMITTED;
+    return ERR_OK;
+}
+
+static int check_caller(fuse_req_t req, uint64_t id)
+{
+    struct node_stat stat;
     int code = mount_may_change(req);
-    if (code != ERR_OK || inode_stat(mount_of(req), znode_of(mount_of(req), ino), &stat) != ERR_OK)
+    if (code != ERR_OK || inode_stat(mount_of(req), id, &stat) != ERR_OK)
         return code; /* The replicas will say that the znode is gone. */
     return access_check(req, &stat, W_OK);
 }
 
 /* Returns the error for XATTR_CREATE together with XATTR_REPLACE, which can never both be met. */
-static int refuse_both(struct mount *mount, uint64_t id, struct bytes name)
+static int refuse_both(fuse_req_t req, uint64_t id, struct bytes name)
 {
+    struct mount *mount = mount_of(req);
+    const int code = check_caller(req, id);
+    if (code != ERR_OK)
+        return code;
     struct node_stat stat;
     struct xattrs xattrs;
     struct bytes value;
@@ -255,6 +265,36 @@ static void finish_change(fuse_req_t req, const struct node_change *change, int 
     reply_inode_code(req, code);
 }
 
+static void submit_after_pause(struct call *call, const struct result *result);
+
+/* Takes over the change. */
+static void submit_when_connected(fuse_req_t req, struct node_change *change)
+{
+    if (change->is_patient && pause_is_due(req, PAUSE_THROUGHOUT)) {
+        struct call *call = call_new(req, submit_after_pause);
+        call->arg = change;
+        pause_await(call, PAUSE_THROUGHOUT);
+        return;
+    }
+    const int code = check_caller(req, change->id);
+    if (code == ERR_OK) {
+        by_path_submit(req, change);
+        return;
+    }
+    free(change);
+    reply_code(req, code);
+}
+
+static void submit_after_pause(struct call *call, const struct result *result)
+{
+    if (result->code == ERR_OK) {
+        submit_when_connected(call->req, call->arg);
+        return;
+    }
+    free(call->arg);
+    reply_code(call->req, result->code);
+}
+
 /* Copies the name and the value, which the kernel's request only lends. */
 static void submit_xattr(fuse_req_t req, enum op_kind kind, struct op_xattr op, enum retry retry)
 {
@@ -264,7 +304,8 @@ static void submit_xattr(fuse_req_t req, enum op_kind kind, struct op_xattr op, 
         op.value.at = memcpy(change->room + op.name.len, op.value.at, op.value.len);
     change->ops[change->count++] = (struct request){.kind = kind, .xattr = op};
     change->finish = finish_change;
-    by_path_submit(req, change);
+    change->is_patient = pause_suits_attributes(mount_of(req), change->id);
+    submit_when_connected(req, change);
 }
 
 /* Programs that copy all attributes set and remove user.pact.* too. Such a call changes nothing, and succeeds for a
@@ -294,9 +335,9 @@ static void change_xattr(fuse_req_t req, fuse_ino_t ino, enum op_kind kind, cons
         ignore_change(req, ino);
         return;
     }
-    int code = check_change(req, ino, name);
+    int code = check_name(ino, name);
     if (code == ERR_OK && (flags & XATTR_CREATE) && (flags & XATTR_REPLACE))
-        code = refuse_both(mount, op.at.id, op.name);
+        code = refuse_both(req, op.at.id, op.name);
     if (code == ERR_OK)
         submit_xattr(req, kind, op, retry);
     else

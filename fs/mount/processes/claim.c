@@ -13,6 +13,11 @@ uint64_t claim_of_node(struct where at, const struct lifetime *lifetime)
     return claim_of_name(at, CLAIM_NODE);
 }
 
+static enum claim_kind kind_of_space(enum lock_space space)
+{
+    return space == LOCK_FLOCK ? CLAIM_FLOCK : CLAIM_POSIX;
+}
+
 uint64_t claim_of_lock(struct mount *mount, uint64_t id, enum lock_space space)
 {
     struct node_stat stat;
@@ -20,9 +25,13 @@ uint64_t claim_of_lock(struct mount *mount, uint64_t id, enum lock_space space)
     const struct node *node = state_node(client_lock(mount->client), id);
     if (node) {
         node_stat(node, &stat);
-        claim = claim_of_name((struct where){stat.parent, node_name(node)},
-                              space == LOCK_FLOCK ? CLAIM_FLOCK : CLAIM_POSIX);
+        claim = claim_of_name((struct where){stat.parent, node_name(node)}, kind_of_space(space));
     }
     client_unlock(mount->client);
     return claim;
+}
+
+uint64_t claim_in_space(uint64_t claim, enum lock_space space)
+{
+    return claim ? claim >> 2 << 2 | kind_of_space(space) : 0;
 }

@@ -17,6 +17,9 @@ uint64_t claim_of_node(struct where at, const struct lifetime *lifetime);
 /* Returns 0 if the znode has no name. It takes client_lock. */
 uint64_t claim_of_lock(struct mount *mount, uint64_t id, enum lock_space space);
 
+/* Returns the claim of the same file for this kind of lock. 0 stays 0. */
+uint64_t claim_in_space(uint64_t claim, enum lock_space space);
+
 /* Returns whether two claims differ at most in the kind of lock, which the open of a lock file does not tell. */
 static inline bool claims_are_alike(uint64_t first, uint64_t second)
 {

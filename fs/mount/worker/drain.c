@@ -81,6 +81,7 @@ void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool sessi
     handles_import(mount, checkpoint, session_lives);
     versions_import(mount->versions, checkpoint);
     cache_end_read(mount->cache);
+    handles_import_claims(mount, checkpoint);
     txn_files_import(checkpoint);
     templates_import(mount->templates, checkpoint);
     backups_import(mount->backups, checkpoint);

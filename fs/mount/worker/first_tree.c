@@ -29,11 +29,16 @@ enum {
 
 /* --- waiting --- */
 
+static uint32_t op_timeout_of(const struct mount_options *options)
+{
+    return options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS;
+}
+
 /* Waits for the tree for at most op_timeout. It waits longer while a big tree is still arriving, and for an embedded
  * replica. */
 static int wait_a_while(struct serving *serving, char *text, size_t text_len)
 {
-    uint32_t given_ms = serving->options->op_timeout_ms, wait_ms = given_ms ? given_ms : DEFAULT_OP_TIMEOUT_MS;
+    uint32_t wait_ms = op_timeout_of(serving->options);
     if (serving->options->embedded && wait_ms < EMBEDDED_START_MS)
         wait_ms = EMBEDDED_START_MS;
     int code = client_wait_ready(serving->mount.client, wait_ms);
@@ -161,6 +166,7 @@ static int open_client(struct serving *serving, struct saved *file, bool shows, 
         .key_file = options->key_file,
         .session_timeout_ms = options->session_timeout_ms,
         .grace_ms = options->grace_ms,
+        .outage_wait_ms = options->outage_wait_ms ? options->outage_wait_ms : op_timeout_of(options),
         .op_timeout_ms = options->op_timeout_ms,
         .previous = atomic_load(&options->handover->client.session) ? NULL : record_previous(serving->mount.record),
         .view = options->root,

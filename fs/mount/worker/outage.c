@@ -25,6 +25,15 @@ static void on_status(void *arg, const struct message_status *status)
     outage->explained = true;
 }
 
+static void log_stage(const struct outage *outage, const struct mount *mount)
+{
+    const char *effect = outage->logged == OUTAGE_TOLERATED ? "writes wait, and changes of names fail: "
+                                                            : "writes fail with \"Read-only file system\": ";
+    log_line("%s%s, so reads may be stale", mount->read_only ? "" : effect,
+             outage->refused ? "the replicas refuse this mount"
+                             : "no replica that has a leader and a majority answers");
+}
+
 void outage_look(struct outage *outage, const struct mount *mount, bool has_tree)
 {
     struct client *client = mount->client;
@@ -33,18 +42,19 @@ void outage_look(struct outage *outage, const struct mount *mount, bool has_tree
                mount->read_only ? "reads are current" : "writes are accepted");
         *outage = (struct outage){.connected = true};
     }
-    if (outage->connected || outage->explained || client_writable(client) != ERR_NO_QUORUM)
+    if (outage->connected || client_writable(client) != ERR_NO_QUORUM)
         return;
     const uint64_t now_ms = clock_ms();
-    if (!outage->since_ms) {
+    if (!outage->since_ms)
         outage->since_ms = now_ms;
+    const bool writes_wait = !mount->read_only && client_outage(client) == OUTAGE_TOLERATED;
+    const enum client_outage stage = writes_wait ? OUTAGE_TOLERATED : OUTAGE_LONG;
+    if (stage > outage->logged) {
+        outage->logged = stage;
         if (has_tree) /* Until then writes wait. */
-            log_line("%s%s, so reads may be stale",
-                     mount->read_only ? "" : "writes fail with \"Read-only file system\": ",
-                     outage->refused ? "the replicas refuse this mount"
-                                     : "no replica that has a leader and a majority answers");
+            log_stage(outage, mount);
     }
-    if (now_ms - outage->asked_ms >= ASK_EVERY_MS) {
+    if (!outage->explained && now_ms - outage->asked_ms >= ASK_EVERY_MS) {
         outage->asked_ms = now_ms;
         client_ask(client, on_status, outage);
     }

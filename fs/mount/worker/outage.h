@@ -7,15 +7,16 @@
 
 /* Begins as {0}. */
 struct outage {
-    bool connected;    /* the client's last state was CLIENT_CONNECTED; the owner sets this */
-    uint64_t since_ms; /* When writes began to be refused, or 0 while they are accepted. */
-    uint64_t asked_ms; /* when a replica was last asked for the reason */
-    unsigned silences; /* how many of these questions had no answer */
-    bool explained;    /* a replica's reason was logged */
-    bool refused;      /* The replicas refuse this mount, so they are not silent. The owner sets this. */
+    bool connected;            /* the client's last state was CLIENT_CONNECTED; the owner sets this */
+    uint64_t since_ms;         /* When writes began to wait or fail, or 0 while they are accepted. */
+    uint64_t asked_ms;         /* when a replica was last asked for the reason */
+    unsigned silences;         /* how many of these questions had no answer */
+    enum client_outage logged; /* The stage of the outage that was logged last. */
+    bool explained;            /* a replica's reason was logged */
+    bool refused;              /* The replicas refuse this mount, so they are not silent. The owner sets this. */
 };
 
-/* Call it at each turn of the client. It logs at most four lines for one outage. `outage` must outlive the client. */
+/* Call it at each turn of the client. It logs at most five lines for one outage. `outage` must outlive the client. */
 void outage_look(struct outage *outage, const struct mount *mount, bool has_tree);
 
 #endif

@@ -43,6 +43,7 @@
 #include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
@@ -347,6 +348,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .contents = contents_new(),
         .fdtables = fdtables_new(),
         .authors = authors_new(),
+        .pauses = pauses_new(mount),
         .turns = turns_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(visits_serve, mount),
@@ -453,6 +455,7 @@ void mount_stop(struct mount *mount)
     const bool is_unmounted = atomic_load(&serving->has_left_loop);
     fence_at_stop(serving, is_unmounted); /* Inherited locks can be found only while the mount is in its place. */
     early_stop(serving->early);
+    pauses_stop(mount->pauses);
     writeback_stop(mount->writeback);
     if (ghosts)
         ghosts_stop(ghosts);
@@ -492,6 +495,7 @@ void mount_stop(struct mount *mount)
     backlog_close(&serving->backlog);
     fdtables_free(mount->fdtables);
     authors_free(mount->authors);
+    pauses_free(mount->pauses);
     turns_free(mount->turns);
     templates_free(mount->templates);
     backups_free(mount->backups);

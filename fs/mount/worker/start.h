@@ -29,6 +29,7 @@ struct mount_options {
     const char *flags[MOUNT_FLAGS + 1]; /* Options for the kernel, such as "noexec". The list ends with NULL. */
     uint32_t session_timeout_ms, op_timeout_ms; /* 0: the defaults */
     uint32_t grace_ms;                          /* See client_options. */
+    uint32_t outage_wait_ms;                    /* See client_options. 0 means op_timeout. */
     uint32_t commit_ms;                         /* The commit interval for files that stay open. 0 means the default. */
     bool writes_through; /* Set by commit=0. commit_ms then applies only to mapped files and retries. */
     bool background;     /* The starting process must not wait for our descriptors to close. */

@@ -16,6 +16,7 @@
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
@@ -157,6 +158,7 @@ static void on_idle(void *arg)
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     versions_settle(mount->versions);
     backlog_idle(backlog_of(arg));
+    pauses_resume_due(mount->pauses);
     drain_client_idle(&serving->drain);
     if (serving->in_use)
         outage_look(&serving->outage, mount, ghosts);

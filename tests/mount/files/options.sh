@@ -35,11 +35,12 @@ for option in lost=SIGNONE lost=TERMX lost=0 lost=65 lost=-9 lost=9x lost= nonse
     session_timeout=301s session_timeout=500ms op_timeout=-1s root=sub consistency=strong templates=maybe key=; do
     refuses 2 "${option%%=*}" 127.0.0.1:1 "$mnt" -o "$option"
 done
-for form in session_timeout=TIME grace=TIME op_timeout=TIME commit=TIME root=/DIR keep=/DIR memory=SIZE cache=FILE consistency=LEVEL \
-    key=FILE lost=SIGNAL 'zookeeper=\[HOST:\]PORT' history=TIME history_size=SIZE; do
+for form in session_timeout=TIME grace=TIME op_timeout=TIME outage_wait=TIME commit=TIME root=/DIR keep=/DIR memory=SIZE \
+    cache=FILE consistency=LEVEL key=FILE lost=SIGNAL 'zookeeper=\[HOST:\]PORT' history=TIME history_size=SIZE; do
     refuses 2 "needs a value: $form " 127.0.0.1:1 "$mnt" -o "${form%%=*}"
 done
 refuses 2 'needs a value: memory=SIZE ' 127.0.0.1:1 "$mnt" -o memory=
+refuses 2 'must be between 2s and' 127.0.0.1:1 "$mnt" -o outage_wait=1s
 refuses 2 'no such option: -o noexec=1 ' 127.0.0.1:1 "$mnt" -o noexec=1
 refuses 2 'no such option: -o timeout ' 127.0.0.1:1 "$mnt" -o timeout
 refuses 2 'such as SIGTERM, or a number from 1 to' 127.0.0.1:1 "$mnt" -o lost=x

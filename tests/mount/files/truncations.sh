@@ -64,7 +64,7 @@ check "a truncation from an earlier session is not carried" around brief lost_se
 stop_mount "$WORK/brief"
 
 echo "# an outage"
-start_mount "$WORK/plain"
+start_mount "$WORK/plain" -o outage_wait=2s
 outage() {
     stop_pactd
     eventually grep 'Read-only file system' "$WORK/plain.log"

@@ -13,6 +13,7 @@
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/ops/commit/origin_commit.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
 
@@ -33,8 +34,8 @@ static int resumed_code(int code)
 /* A check of a path has no data to lose, so the next session can repeat it. */
 static int code_of(struct mount *mount, const struct written_commit *commit, int code)
 {
-    const bool is_between_sessions =
-        commit->session != atomic_load(&mount->own_session) || client_writable(mount->client) == ERR_SESSION_EXPIRED;
+    const bool is_between_sessions = !commit->session || commit->session != atomic_load(&mount->own_session) ||
+                                     client_writable(mount->client) != ERR_OK;
     const bool only_checks = !commit->has_content && commit->file_state != FILE_UNBORN;
     return code == ERR_SESSION_EXPIRED && only_checks && is_between_sessions ? ERR_NO_QUORUM : resumed_code(code);
 }
@@ -346,10 +347,37 @@ static void finish_fsync(struct call *call, const struct result *result)
     reply_code(call->req, code);
 }
 
-/* An fsync that has nothing to commit brings the mount up to date instead. */
-void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+static void sync_file(fuse_req_t req, const struct fuse_file_info *fi);
+
+static void sync_after_pause(struct call *call)
 {
-    files_wait_dropping(mount_of(req)->files, ino);
+    sync_file(call->req, call->copy);
+}
+
+static void pause_fsync(fuse_req_t req, const struct fuse_file_info *fi)
+{
+    pause_await(pause_call(req, sync_after_pause, fi, sizeof *fi), PAUSE_THROUGHOUT);
+}
+
+static void finish_catching_up(struct call *call, const struct result *result)
+{
+    if (result->code != ERR_OK && pause_is_due(call->req, PAUSE_THROUGHOUT))
+        pause_fsync(call->req, call->copy);
+    else
+        reply_code(call->req, result->code);
+}
+
+static void catch_up(fuse_req_t req, const struct fuse_file_info *fi)
+{
+    struct call *call = call_new(req, finish_catching_up);
+    call->copy = mem_copy(fi, sizeof *fi);
+    closes_flush(call->mount->closes);
+    call_sync(call);
+}
+
+/* An fsync that has nothing to commit brings the mount up to date instead. */
+static void sync_file(fuse_req_t req, const struct fuse_file_info *fi)
+{
     struct handle *handle = fi->fh & GHOST_FH ? NULL : handle_lock(mount_of(req), fi->fh);
     struct family family = family_of_thread(fuse_req_ctx(req)->pid);
     if (!handle) {
@@ -357,6 +385,11 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
         return;
     }
     commit_resumed(handle);
+    if (pause_is_due_for(req, handle, PAUSE_THROUGHOUT)) {
+        handle_unlock(handle);
+        pause_fsync(req, fi);
+        return;
+    }
     struct call *call = call_new(req, finish_fsync);
     struct written *written = handle_enter(handle, &family);
     call->waiter = (struct waiter){.final = true, .code = written_report(written, handle->descriptor)};
@@ -370,7 +403,14 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
     files_unlock(handle->mount);
     handle_unlock(handle);
     call_free(call);
-    op_fsyncdir(req, ino, datasync, fi);
+    catch_up(req, fi);
+}
+
+void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+{
+    (void)datasync;
+    files_wait_dropping(mount_of(req)->files, ino);
+    sync_file(req, fi);
 }
 
 void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)

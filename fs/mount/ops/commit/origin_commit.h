@@ -2,7 +2,8 @@
  *
  * The commit goes with a check of the open's path. If another host had removed, replaced or moved the file before the
  * open, the open is done again: the file of that name is found or created, and the handle and its commit move there.
- * Where that is not possible, the commit fails with ESTALE. The handle's commit is in flight all the while. */
+ * Where that is not possible, or the origin is fixed, the commit fails with ESTALE. The handle's commit is in flight
+ * all the while. */
 #ifndef PACT_ORIGIN_COMMIT_H
 #define PACT_ORIGIN_COMMIT_H
 

@@ -79,6 +79,7 @@ static void submit(fuse_req_t req, struct node_change *change, const struct trai
     size_t count = 0;
     struct call *call = call_new(req, finish_submitted);
     call->arg = change;
+    call->is_patient = change->is_patient;
     if (check)
         ops[count++] = *check;
     for (size_t i = 0; i < change->count; i++)

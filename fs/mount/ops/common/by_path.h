@@ -14,8 +14,9 @@
 /* A change, which owns all that its operations point to. */
 struct node_change {
     uint64_t id;
-    bool certain; /* The call is known to mean this znode, whatever its path names now. */
-    bool gone;    /* Set before `finish` if the call means this znode and the znode was removed. */
+    bool certain;    /* The call is known to mean this znode, whatever its path names now. */
+    bool is_patient; /* See client_terms. */
+    bool gone;       /* Set before `finish` if the call means this znode and the znode was removed. */
     /* The way by which the kernel has come to the znode. `parent` is 0 if there is no name to check. */
     struct trail trail;
     uint64_t parent;

@@ -156,8 +156,10 @@ static bool may_overtake(const struct call *call, const struct request *request)
 
 void call_submit(struct call *call, const struct request *request)
 {
-    struct client_terms terms = {
-        .late = waits_for_outcome(call), .overtakes = may_overtake(call, request), .tag = call->unique};
+    struct client_terms terms = {.late = waits_for_outcome(call),
+                                 .overtakes = may_overtake(call, request),
+                                 .is_patient = call->is_patient || call->is_commit,
+                                 .tag = call->unique};
     if (is_resumed(call))
         return;
     int code = look_at_session(call, request, &terms.session);

@@ -22,6 +22,7 @@ struct call {
     void (*again)(struct call *call); /* Continues the call once what it waited for is there (subscribe.h). */
     uint64_t awaited;                 /* The znode that it waits for, or 0. */
     bool interruptible;               /* A fatal signal or Ctrl-C withdraws the request as long as it is unsent. */
+    bool is_patient;                  /* See client_terms. A commit is always patient. */
     bool is_commit;                   /* The fence has judged its writers, and does not judge the caller of `req`. */
 
     /* The fields below are for `finish`. `name` and `copy` are freed with the call. */

@@ -12,6 +12,7 @@
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/ops/common/access.h"
+#include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/txn/txn_run.h"
 #include "fs/mount/processes/claim.h"
@@ -174,11 +175,17 @@ static void forget_txn(uint64_t fh)
     free(file);
 }
 
+static void open_txn_after_pause(struct call *call);
+
 /* A descriptor that cannot read could never commit. */
 static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     if (!is_txn(ino)) {
         others->open(req, ino, fi);
+        return;
+    }
+    if ((access_of_flags(fi->flags) & W_OK) && pause_is_due(req, PAUSE_THROUGHOUT)) {
+        pause_await(call_opening(pause_call(req, open_txn_after_pause, NULL, 0), ino, fi), PAUSE_THROUGHOUT);
         return;
     }
     int code = access_of_flags(fi->flags) & W_OK ? mount_may_claim(req, CLAIM_ANY) : ERR_OK;
@@ -196,6 +203,11 @@ static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         reply_code(req, code);
     else if (fuse_reply_open(req, fi))
         forget_txn(fi->fh);
+}
+
+static void open_txn_after_pause(struct call *call)
+{
+    open_txn(call->req, call->fi.fh, &call->fi);
 }
 
 static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset,
