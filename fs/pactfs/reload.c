@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -189,9 +190,21 @@ int reload_awaits(const struct reload *reload, int *timeout_ms)
 
 /* --- the steps --- */
 
+/* The kernel gives the device number to the next mount at once, while our worker may still be closing its session. A
+ * request to our address is then meant for that mount. */
+static void stop_listening_if_unmounted(struct reload *reload)
+{
+    struct pollfd device = {.fd = reload->options->mount.device};
+    if (reload->listener < 0 || poll(&device, 1, 0) != 1 || !(device.revents & POLLERR))
+        return;
+    close(reload->listener);
+    reload->listener = -1;
+}
+
 static void accept_reload(struct reload *reload, bool serves)
 {
     const struct options *options = reload->options;
+    stop_listening_if_unmounted(reload);
     reload->asker = reload_socket_accept(reload->listener);
     *reload->failure = '\0';
     if (reload->asker < 0)

@@ -17,7 +17,7 @@
 
 #define ADDRESS_START "pactfs/%u:%u/"
 
-enum { REQUEST_WAIT_MS = 2000 };
+enum { REQUEST_WAIT_MS = 2000, NO_ANSWER = -1 };
 
 static const char reload_request[] = "reload";
 
@@ -145,23 +145,31 @@ static int exchange(int fd, const char *mountpoint)
         ;
     close(fd);
     if (*answer < '0' || *answer > '9')
-        return say_not_reloaded(mountpoint, STATUS_FAILED, "the mount has ended");
+        return NO_ANSWER;
     return *answer == '0' ? 0 : say_not_reloaded(mountpoint, *answer - '0', answer + 1);
 }
 
-/* The kernel can skip a line of its list while other sockets are closed, so the list is read more than once. */
+/* The kernel can skip a line of its list while other sockets are closed, so the list is read more than once.
+ * The supervisor of an earlier mount with the same device number gives no answer, and leaves the list. */
 int reload_socket_ask(const char *mountpoint)
 {
-    enum { LIST_READS = 3 };
+    enum { LIST_READS = 3, EARLIER_MOUNTS = 64 };
     dev_t device = 0;
     uid_t owner = 0;
     if (!find_pactfs(mountpoint, &device, &owner))
         return say_not_reloaded(mountpoint, STATUS_USAGE, "no pactfs is mounted there");
-    for (int i = 0; i < LIST_READS; i++) {
+    int unanswered = 0;
+    for (int i = 0; i < LIST_READS + unanswered && unanswered <= EARLIER_MOUNTS; i++) {
         const int fd = connect_to_supervisor(device, owner);
-        if (fd >= 0)
-            return exchange(fd, mountpoint);
+        if (fd < 0)
+            continue;
+        const int status = exchange(fd, mountpoint);
+        if (status != NO_ANSWER)
+            return status;
+        unanswered++;
     }
+    if (unanswered)
+        return say_not_reloaded(mountpoint, STATUS_FAILED, "the mount has ended");
     return say_not_reloaded(
         mountpoint, STATUS_PERMANENT,
         "the mount is of release 1.3.0 or earlier, has failed, or runs in another network namespace; "
