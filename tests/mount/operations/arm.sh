@@ -18,7 +18,7 @@ inside cross 'dpkg --add-architecture arm64; dpkg --add-architecture armhf; apt-
 # compile ARCHITECTURE TRIPLET QEMU: also makes $WORK/ARCHITECTURE, with scripts that run the programs under QEMU
 compile() {
     local program libraries
-    libraries=$(DEBIAN_RELEASE=12 "$SOURCES/examples/packages" --list | sed -nE "s/^(lib.*-dev|zlib1g-dev|pkg-config)$/&:$1/p" | xargs)
+    libraries=$("$SOURCES/examples/packages" --list | sed -nE "s/^(lib.*-dev|zlib1g-dev|pkg-config)$/&:$1/p" | xargs)
     inside cross "apt-get install -y --no-install-recommends gcc-$2 $libraries
         PKG_CONFIG=$2-pkg-config cmake -S . -B build/$1 -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_C_COMPILER=$2-gcc \
             -DPACT_TESTS=OFF -DPACT_WERROR=ON

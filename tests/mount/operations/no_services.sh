@@ -3,14 +3,13 @@
 # real apt installs a sample package here, with a private /etc and an empty database.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-installed apt-get || skip
-packages=$(realpath "$(dirname "$0")/../../../examples/packages")
-cd "$WORK" || exit 1
+# shellcheck source=tests/mount/operations/private_apt.common
+. "$(dirname "$0")/private_apt.common"
 
 # make_sample NAME: the lines of the postinst are those with which debhelper enables and starts a service.
 make_sample() {
-    mkdir -p "$1"/{DEBIAN,etc/init.d,etc/systemd/system} && chmod 755 "$1/DEBIAN"
-    printf 'Package: %s\nVersion: 1\nArchitecture: all\nMaintainer: pactfs\nDescription: sample\n' "$1" >"$1/DEBIAN/control"
+    describe_package "$1" 1
+    mkdir -p "$1"/etc/{init.d,systemd/system}
     printf '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n' >"$1/etc/systemd/system/$1.service"
     printf '%s\n' '#!/bin/sh' '### BEGIN INIT INFO' "# Provides: $1" '# Default-Start: 2' '# Default-Stop: 0' '### END INIT INFO' \
         >"$1/etc/init.d/$1"
@@ -23,11 +22,8 @@ links() { find /etc/rc?.d /etc/systemd/system/*.wants -name "S??$1" -o -name "$1
 
 isolate() {
     local path
-    cp -a /etc etc && rm -rf etc/apt/{sources.list,sources.list.d/*,apt.conf.d/*} && mount --bind etc /etc || return
-    for path in /run /var/{lib,cache,log}; do mount -t tmpfs none "$path" || return; done
-    mkdir -p /var/lib/{dpkg,apt/lists/partial} /var/cache/apt/archives/partial /var/log/apt
-    "$packages" --list | sed 's/.*/Package: &\nStatus: install ok installed\nVersion: 1\nArchitecture: all\nMaintainer: pactfs\nDescription: &\n/' \
-        >/var/lib/dpkg/status
+    hide_packages
+    "$packages" --list | pretend_installed
     printf '#!/bin/sh\necho "$*" >>%s/started\n' "$WORK" >starter && chmod +x starter
     for path in /usr/sbin/invoke-rc.d /usr/bin/deb-systemd-invoke; do mount --bind starter $path || return; done
 }
