@@ -52,12 +52,12 @@ static struct zab_message vote_for(uint32_t candidate, uint64_t zxid)
 }
 
 /* With epoch 0, the core has no history. */
-static void start_in_epoch(uint32_t epoch)
+static void start_in_epoch(uint32_t epoch, bool is_voter)
 {
     const struct zab_options options = {.id = SELF,
                                         .members = (uint32_t[]){WORSE, SELF, BETTER},
                                         .member_count = 3,
-                                        .epochs = {.accepted = epoch, .current = epoch, .voter = true},
+                                        .epochs = {.accepted = epoch, .current = epoch, .voter = is_voter},
                                         .runs = &(struct zab_run){1, 1, ZXID_COUNTER(LAST)},
                                         .run_count = epoch ? 1 : 0};
     peers_sync_ms = 0;
@@ -70,7 +70,7 @@ static void start_in_epoch(uint32_t epoch)
 static int start_core(void **unused)
 {
     (void)unused;
-    start_in_epoch(1);
+    start_in_epoch(1, true);
     return 0;
 }
 
@@ -109,6 +109,8 @@ static void establish(uint64_t acknowledged)
 static void follow(void)
 {
     static const enum zab_message_kind kinds[] = {ZAB_NEW_EPOCH, ZAB_SYNC, ZAB_NEW_LEADER, ZAB_UP_TO_DATE};
+    if (!zab_voter(zab))
+        hear(WORSE, vote_for(BETTER, LAST));
     elect(BETTER, BETTER, LAST);
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         hear(BETTER, (struct zab_message){.kind = kinds[i], .epoch = TERM, .round = 1, .sync = ZAB_DIFF, .zxid = LAST});
@@ -224,16 +226,70 @@ static void a_slow_leader_resigns_only_for_followers_that_sync_faster(void **unu
     assert_int_equal(zab_role(zab), ZAB_LOOKING);
 }
 
-/* --- rare messages and events --- */
+/* --- the own disk stalls --- */
+
+#define FIRST ZXID(TERM, 1)
+
+static void stall(void)
+{
+    zab_set_progress(zab, &(struct zab_progress){.sync_ms = SLOW_MS, .syncing_ms = SLOW_MS, .tolerates_stall = true});
+}
 
 static void a_stalled_leader_commits_nothing_beyond_its_history(void **unused)
 {
     (void)unused;
     establish(ZXID(TERM, 9));
-    zab_set_progress(zab, &(struct zab_progress){.sync_ms = SLOW_MS, .syncing_ms = SLOW_MS, .tolerates_stall = true});
+    stall();
     pass_time(1);
     assert_int_equal(zab_committed(zab), LAST);
 }
+
+static void follow_and_stall_in_two_entries(void)
+{
+    follow();
+    hear(BETTER,
+         (struct zab_message){
+             .kind = ZAB_ENTRIES, .epoch = TERM, .previous = LAST, .first = FIRST, .last = FIRST + 1, .count = 2});
+    assert_int_equal(zab_last(zab), FIRST + 1);
+    stall();
+}
+
+/* The leader says that the others have both entries, and which entry has made its list of voters. */
+static uint64_t committed_after_ping(uint64_t list_zxid)
+{
+    hear(BETTER, (struct zab_message){.kind = ZAB_PING, .epoch = TERM, .zxid = FIRST + 1, .last = list_zxid});
+    return zab_committed(zab);
+}
+
+static void a_stalled_follower_applies_what_the_others_have(void **unused)
+{
+    (void)unused;
+    follow_and_stall_in_two_entries();
+    assert_int_equal(committed_after_ping(0), FIRST + 1);
+}
+
+/* An entry may give the replica its vote. After a crash, the replica would then vote without that entry. */
+static void a_stalled_follower_without_a_vote_waits_for_its_disk(void **unused)
+{
+    (void)unused;
+    start_in_epoch(1, false);
+    follow_and_stall_in_two_entries();
+    assert_int_equal(committed_after_ping(0), LAST);
+}
+
+static void a_stalled_follower_waits_until_a_new_list_is_on_its_disk(void **unused)
+{
+    (void)unused;
+    follow_and_stall_in_two_entries();
+    zab_set_list(zab, FIRST, &(struct zab_list){.voters = {{.id = SELF}, {.id = BETTER}}, .count = 2});
+    assert_int_equal(committed_after_ping(0), LAST);
+    assert_int_equal(committed_after_ping(FIRST), LAST);
+    assert_true(zab_list_settled(zab));
+    step((struct zab_event){.kind = ZAB_DURABLE, .zxid = FIRST});
+    assert_int_equal(committed_after_ping(FIRST), FIRST + 1);
+}
+
+/* --- rare messages and events --- */
 
 static void a_follower_forgets_a_barrier(void **unused)
 {
@@ -266,7 +322,7 @@ static void an_epoch_below_the_promised_one_is_not_followed(void **unused)
 static void a_new_replica_does_not_follow_epoch_zero(void **unused)
 {
     (void)unused;
-    start_in_epoch(0);
+    start_in_epoch(0, true);
     elect(BETTER, BETTER, LAST);
     hear(BETTER, (struct zab_message){.kind = ZAB_NEW_EPOCH, .epoch = 0, .round = 1});
     assert_int_equal(zab_role(zab), ZAB_LOOKING);
@@ -334,6 +390,9 @@ int main(void)
         CASE(only_the_first_candidate_gives_way_for_its_disk),
         CASE(a_slow_leader_resigns_only_for_followers_that_sync_faster),
         CASE(a_stalled_leader_commits_nothing_beyond_its_history),
+        CASE(a_stalled_follower_applies_what_the_others_have),
+        cmocka_unit_test_teardown(a_stalled_follower_without_a_vote_waits_for_its_disk, free_core),
+        CASE(a_stalled_follower_waits_until_a_new_list_is_on_its_disk),
         CASE(a_follower_forgets_a_barrier),
         CASE(an_epoch_below_the_promised_one_is_not_followed),
         cmocka_unit_test_teardown(a_new_replica_does_not_follow_epoch_zero, free_core),
