@@ -126,7 +126,7 @@ static void hear(struct crowd *crowd, struct crowd_client *client, struct jute_r
     struct zk_connected connected;
     struct zk_reply_header header;
     if (client->stage == GREETING) {
-        if (!jute_read_connected(reader, &connected) || connected.timeout_ms != CROWD_TIMEOUT_MS)
+        if (!jute_read_connected(reader, &connected) || connected.timeout_ms < CROWD_TIMEOUT_MS)
             errx(1, "a client gets no session of %d ms", CROWD_TIMEOUT_MS);
         client->stage = WATCHING;
         watch_all(crowd, client);

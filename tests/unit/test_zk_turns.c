@@ -36,6 +36,10 @@ enum { CLIENTS = 10000 };
 /* There are several rounds, because a stall of the machine counts as time on a virtual processor. */
 enum { ROUNDS = 5, AT_ONCE = 2000, WATCHES = 10, TIMES = 20, BUDGET_MS = ZAB_PING_MS };
 
+/* One thread plays all clients, and a busy machine can keep that thread from a client for more than 10 s. The sessions
+ * must outlast that. The clients still ping at their usual rate. */
+enum { SESSION_MS = LIMIT_SESSION_TIMEOUT_MAX_MS };
+
 /* The phases of the clients' work. In WAIT the replica pauses until the next phase has begun, so that it finds all
  * requests at once. */
 enum phase { CONNECT, CHANGE, ASK, LEAVE, PHASES, WAIT };
@@ -141,17 +145,18 @@ static void run_round(const char *directory)
     char text[512];
     int status;
     const char *const addresses[] = {"127.0.0.1:0"};
-    const struct replica_options options = {.id = 1,
-                                            .data = directory,
-                                            .addresses = addresses,
-                                            .address_count = 1,
-                                            .members = &(struct replica_member){1, "127.0.0.1:0", "127.0.0.1:0"},
-                                            .member_count = 1,
-                                            .zookeeper = {.address = "127.0.0.1:0"},
-                                            .log_level = "error",
-                                            .ends_quickly = true,
-                                            .ready = on_ready,
-                                            .ready_arg = &turns};
+    const struct replica_options options = {
+        .id = 1,
+        .data = directory,
+        .addresses = addresses,
+        .address_count = 1,
+        .members = &(struct replica_member){1, "127.0.0.1:0", "127.0.0.1:0"},
+        .member_count = 1,
+        .zookeeper = {.address = "127.0.0.1:0", .timeout_min_ms = SESSION_MS, .timeout_max_ms = SESSION_MS},
+        .log_level = "warn",
+        .ends_quickly = true,
+        .ready = on_ready,
+        .ready_arg = &turns};
     turns = (struct turns){.from = -1, .looked_ms = worked_ms()};
     assert_int_equal(replica_open(&options, &turns.replica, text, sizeof text), ERR_OK);
     turns.looked_ms = worked_ms();
@@ -188,6 +193,7 @@ int main(int argc, char **argv)
 {
     if (argc == 4 && strcmp(argv[1], "clients") == 0)
         return clients_main(argv);
+    signal(SIGPIPE, SIG_IGN); /* As in pactd: a reply can go to a client that has just left. */
     const struct CMUnitTest tests[] = {cmocka_unit_test(others_are_heard_in_time)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
