@@ -11,6 +11,8 @@
 #   default  what tests/run runs without an option; mount/labels.cmake lists the mount tests among them
 #   timed    the tests with a check that measures time, which tests/run --all runs one at a time
 #   fast     the main paths, for tests/run --fast; the target `fast` builds what they need
+#   sample   what tests/run --ci runs under the sanitizers; the target `sample` builds what they need
+#   judged   the timed tests that tests/run --ci judges
 #   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus, and seeds_*.c make some
 set(sanitizer_environment
     "ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:strict_string_checks=1:detect_stack_use_after_return=0"
@@ -42,7 +44,13 @@ endif()
 
 add_custom_target(threads) # all that ThreadSanitizer is for
 add_custom_target(fast)
-add_dependencies(fast pactd pactfs pactctl)
+add_custom_target(sample)
+add_custom_target(mount_programs) # what most mount tests run
+add_dependencies(mount_programs pactd pactfs pactctl pactfs-recipes)
+add_dependencies(fast mount_programs)
+add_dependencies(sample mount_programs)
+# Each of these takes more than about five seconds of a processor under the sanitizers.
+set(unit_long)
 file(GLOB unit_sources CONFIGURE_DEPENDS unit/test_*.c)
 foreach(source ${unit_sources})
   get_filename_component(name ${source} NAME_WE)
@@ -55,6 +63,10 @@ foreach(source ${unit_sources})
   file(STRINGS ${source} is_timed REGEX "assert_timed")
   if(is_timed)
     list(APPEND labels timed)
+  endif()
+  if(NOT name IN_LIST unit_long)
+    list(APPEND labels sample)
+    add_dependencies(sample ${name})
   endif()
   if(threaded)
     list(APPEND labels threads)
@@ -117,7 +129,7 @@ foreach(source ${helper_sources})
   add_executable(${name} ${source})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE Threads::Threads)
-  add_dependencies(fast ${name})
+  add_dependencies(mount_programs ${name})
 endforeach()
 
 # Those of several files: the cases of mount/files/posix.sh, the model and the calls of mount/files/fsx_tree.sh.
@@ -128,7 +140,7 @@ foreach(name posix fsx_tree)
   list(FILTER parts EXCLUDE REGEX "/journal[.]c$")
   add_executable(${name} ${parts})
   target_link_libraries(${name} PRIVATE pact_journal)
-  add_dependencies(fast ${name})
+  add_dependencies(mount_programs ${name})
 endforeach()
 # The cases ignore the results of their preparations, since the calls that follow show them and are compared with tmpfs.
 target_compile_options(posix PRIVATE -Wno-unused-result)
@@ -170,7 +182,7 @@ function(add_script_test kind name script)
   if(is_timed)
     list(APPEND labels timed)
   endif()
-  foreach(label default fast essential unprivileged)
+  foreach(label default fast essential sample judged unprivileged)
     if(name IN_LIST ${kind}_${label})
       list(APPEND labels ${label})
     endif()

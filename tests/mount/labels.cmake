@@ -1,4 +1,5 @@
-# The mount tests and legacy tests that have each label. A test without the label `default` runs with tests/run --all.
+# The mount tests and legacy tests that have each label. A test without the label `default` runs with tests/run --ci,
+# unless tests/costly.txt lists the test, and with --all.
 
 # These show each feature of the README. They change no setting of the machine, need no service, and pass on a busy machine.
 # With the build and the unit tests, they must stay under 8 minutes on two processors.
@@ -8,7 +9,7 @@ set(mount_default
     posix written_files links mapped special control unborn small_rewrites   # files
     processes lost_writes                                                    # processes that share a file
     tokens ttl owner_watch txn                                               # sequences, lifetimes and transactions
-    crash ensemble orphans close_to_open versions                            # durable, exactly once, ordered and atomic
+    crash durable ensemble orphans close_to_open versions                    # durable, exactly once, ordered and atomic
     locks locks_herd session fence grace                                     # locked and fenced
     ghost_kinds close_events missed fanotify                                 # events
     setup_hosts setup_leave grants members                                   # hosts, keys and members
@@ -30,9 +31,15 @@ set(mount_essential at backup borders crowd missed missed_by_name borders_by_nam
                     grace txn txn_lifetimes busy_writers zookeeper apply traffic lost_writes status_files outage_calls
                     apply_others backup_rotation plain_twins sessions_end reloads recipes)
 
+# tests/run --ci runs only these under the sanitizers.
+set(mount_sample posix open_files locks reload members txn apply zookeeper outage_calls recipes)
+
+# tests/run --ci runs these alone, and judges their timed checks.
+set(mount_judged failover unplugged busy_writers)
+
 # These make no mount and need no root, so they run on any machine.
 set(mount_unprivileged alerts backup clock import_check long_close pactctl_large pactctl_quotes refused_writes shares timed_checks
                        zookeeper_large zookeeper_limits zookeeper_memory zookeeper_moves zookeeper_revocation zookeeper_tls)
 
-# These take both processors, so no test runs beside them.
-set(mount_alone catchup failover fleet netns storm archive archive_cluster oldest_kernel oldest_kernel_all)
+# These take both processors or must see no election, so no test runs beside them.
+set(mount_alone catchup failover fleet netns slow_disks storm archive archive_cluster oldest_kernel oldest_kernel_all)

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """circles.py BUILD-DIRECTORY: checks which files call each other, by the symbols of their objects.
 
 Files that call each other in a circle have to be understood together, so a circle must be small. No call may go to a

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Checks that each folder declares its own functions, and that the product uses each function that it defines.
 
 The test first shows that it finds planted violations.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Checks that what a reload passes on has the layout that tests/released/handover-N.txt records for HANDOVER_FORMAT N.
 
 The layout is read from the compiler's debugging information. It has names, types and lengths, and so is the same on all

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Checks what each folder of the product includes.
 
 A folder may include the headers of the libraries that it links in CMakeLists.txt. replica/README.md and fs/README.md

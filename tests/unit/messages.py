@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Checks that docs/troubleshooting.md agrees with the code.
 
 Each message that the page quotes must be in the code. The page must quote each warning and error that a replica or a mount

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Checks that the files exist which documents and comments name, and the headings at which links point.
 
 A name of a source file counts if it is the end of an existing path. A path that begins with a top folder must exist as it

@@ -14,7 +14,7 @@ has_resigned() { writes && follows "$slow"; }
 status_names_disk() { writes && [[ $(ctl status) == *"the disk of replica $slow is slow"* ]]; }
 metric_names_disk() { [[ $(curl -sS "http://127.0.0.1:${HTTP[$(leader)]}/metrics") == *"pactfs_member_slow{id=\"$slow\",part=\"disk\"} 1"* ]]; }
 has_delay() { writes && ctl --json status | jq -e ".members[] | select(.id == $slow) | .delay_ms >= 100"; }
-answers() { [[ $(curl -sS -w ' %{http_code}' "http://127.0.0.1:${HTTP[$1]}/$2") == *"$3"* ]]; } # I PATH TEXT
+answers() { [[ $(curl -sS -m 10 -w ' %{http_code}' "http://127.0.0.1:${HTTP[$1]}/$2") == *"$3"* ]]; } # I PATH TEXT
 
 start_ensemble 3
 for i in 1 2 3; do

@@ -112,7 +112,8 @@ end_watch
 hears_all "a user's mount"
 mkdir -m 777 "$A/spool" && settle
 read -r changes _ < <(inside /usr/bin/python3 - plain "$A/spool" "$MNT/spool" <"$(dirname "$0")/busy_writers.py")
-check "it hears of 500 files during $changes local changes" test "$changes" -le 250
+check "it hears of 500 files beside a local writer" test -n "$changes"
+timed check "during $changes local changes" test "$changes" -le 250
 unmount_by fusermount3 -u
 
 refuses() { [[ $(inside mkdir "$MNT/d/mine" 2>&1) == *'Read-only file system' ]]; }

@@ -49,6 +49,9 @@ RANDOM=$PACT_SEED
 export LC_ALL=C.UTF-8 # messages in English, and $'\u…' as UTF-8
 # The programs that packages bring, and no wrappers before them, which may take longer than what they wrap.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
+# Debian's libraries need Debian's Python and JDK, whichever others the machine prefers.
+unset PYTHONHOME
+[[ ! -x /usr/lib/jvm/default-java/bin/javac ]] || export JAVA_HOME=/usr/lib/jvm/default-java PATH=/usr/lib/jvm/default-java/bin:$PATH
 WORK=$(mktemp -d /tmp/pact-mount-XXXXXX)
 DATA=$WORK/data
 SERVERS='' PACTD_PID=''
