@@ -5,7 +5,7 @@
 # With the build and the unit tests, they must stay under 8 minutes on two processors.
 set(mount_default
     readme examples recipes cannot_mount destdir released_cli                # the first look, the tour and the installation
-    recipes_program basic_examples
+    recipes_program recipes_install basic_examples
     posix written_files links mapped special control unborn small_rewrites   # files
     processes lost_writes                                                    # processes that share a file
     tokens ttl owner_watch txn                                               # sequences, lifetimes and transactions
