@@ -1,6 +1,6 @@
 #!/bin/bash
-# examples/packages asks apt what exists. The real apt works here on empty packages, which have the names and the versions of
-# several releases of Debian and Ubuntu.
+# examples/packages asks apt what exists. The real apt works here on empty packages, which have the names and
+# about the versions of several releases of Debian and Ubuntu.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/private_apt.common
 . "$(dirname "$0")/private_apt.common"
@@ -52,6 +52,9 @@ check "a second call does nothing" test "$("$packages" 2>&1 && echo ends)" == en
 offer_sources 9.1.3~5.26.3-2ubuntu0.1
 run apt-get update && run "$packages"
 check "an update of llhttp is unpacked" grep ubuntu0.1 $unpacked
+rm -r node-llhttp && offer node-llhttp 9.2.1 && run apt-get update
+check "a package without C sources is refused" not run "$packages"
+check "the earlier sources stay" grep ubuntu0.1 $unpacked
 
 new_system
 offer libfuse3-dev 3.17.2-3
