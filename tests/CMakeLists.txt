@@ -49,8 +49,10 @@ add_custom_target(mount_programs) # what most mount tests run
 add_dependencies(mount_programs pactd pactfs pactctl pactfs-recipes)
 add_dependencies(fast mount_programs)
 add_dependencies(sample mount_programs)
-# Each of these takes more than about five seconds of a processor under the sanitizers.
-set(unit_long)
+# Each of these takes more than about five seconds of a processor, or waits long, under the sanitizers.
+set(unit_long test_codec test_diff test_events test_excerpt test_learner_sim test_long_entries test_mailbox test_query_result
+              test_replica test_state_drafts test_state_locks_model test_store_corrupt test_store_power test_store_zab
+              test_subscriptions test_watches test_zab_random)
 file(GLOB unit_sources CONFIGURE_DEPENDS unit/test_*.c)
 foreach(source ${unit_sources})
   get_filename_component(name ${source} NAME_WE)

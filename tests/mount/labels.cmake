@@ -29,10 +29,10 @@ set(mount_fast posix fsx one_process closing writeback written_files truncations
 set(mount_essential at backup borders crowd missed missed_by_name borders_by_name export fsx fsx_tree subscriptions links locks reload
                     members metrics one_process open_files posix processes restore session versions_reads versions_rights versions_sync
                     grace txn txn_lifetimes busy_writers zookeeper apply traffic lost_writes status_files outage_calls
-                    apply_others backup_rotation plain_twins sessions_end reloads recipes reload_view)
+                    apply_others backup_rotation plain_twins sessions_end reloads recipes reload_view outage_waits zookeeper_failing)
 
 # tests/run --ci runs only these under the sanitizers.
-set(mount_sample posix open_files locks reload reload_view members apply zookeeper outage_calls recipes)
+set(mount_sample posix open_files locks reload reload_view members apply zookeeper outage_waits recipes)
 
 # tests/run --ci runs these alone, and judges their timed checks.
 set(mount_judged failover unplugged busy_writers)
