@@ -20,15 +20,16 @@
 #include "replica/runtime/http/http.h"
 #include "replica/runtime/replica.h"
 
-static struct replica *volatile serving;
+static struct replica *_Atomic serving; /* Any thread can get the signal. */
 
 /* Before the replica serves, exiting at once is safe, because the data on disk is always consistent. */
 static void on_signal(int number)
 {
     (void)number;
-    if (!serving)
+    struct replica *replica = serving;
+    if (!replica)
         _exit(0);
-    replica_stop(serving);
+    replica_stop(replica);
 }
 
 static void handle_signals(void)
