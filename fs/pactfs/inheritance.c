@@ -63,8 +63,7 @@ const struct inheritance *inheritance_receive(void)
     const int record = (int)strtol(number, NULL, 10);
     if (pread(record, &inheritance, sizeof inheritance, 0) != sizeof inheritance ||
         inheritance.format != HANDOVER_FORMAT) {
-        stderr_line("pactfs", "release %s cannot read a handover of format %u; restart the mount", PACT_VERSION,
-                    inheritance.format);
+        stderr_line("pactfs", UNREADABLE_FORMAT, PACT_VERSION, inheritance.format);
         exit(STATUS_PERMANENT);
     }
     close(record);

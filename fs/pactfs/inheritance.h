@@ -15,6 +15,8 @@
 /* A new worker gets this option, so that a release without reloads fails and does not mount. */
 #define INHERITANCE_OPTION "take-over"
 
+#define UNREADABLE_FORMAT "release %s cannot read a handover of format %u; restart the mount"
+
 enum inherited_fd {
     FD_DEVICE,
     FD_HANDOVER,

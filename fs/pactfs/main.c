@@ -14,9 +14,13 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/processes/record.h"
 #include "fs/mount/versions/version_store.h"
+#include "fs/mount/worker/root_mount.h"
+#include "fs/pactfs/ready_file.h"
 #include "fs/pactfs/reload_socket.h"
 #include "fs/pactfs/signals.h"
+#include "fs/pactfs/successor.h"
 #include "fs/pactfs/supervisor.h"
 #include "fs/pactfs/worker.h"
 #include "proto/os/descriptors.h"
@@ -138,6 +142,41 @@ static int continue_mount(struct options *options, const struct inheritance *inh
     return inheritance->worker ? supervise_inherited(options, inheritance) : work_as_candidate(options, inheritance);
 }
 
+/* --- the start: each function returns 0 or the exit status --- */
+
+static int prepare_mount(struct options *options)
+{
+    struct mount_options *mount = &options->mount;
+    mount->mountpoint = find_mountpoint(options->mountpoint, options->launch.mountpoint, &mount->covered);
+    if (!mount->mountpoint)
+        return status_of_failed_start(options);
+    if (mount_would_stack(mount))
+        return STATUS_USAGE;
+    if (mount->takeover && geteuid() == 0 && !root_mount_placeholder(mount->mountpoint)) {
+        stderr_line("pactfs", "cannot mount a placeholder at %s: %s", mount->mountpoint, strerror(errno));
+        return STATUS_FAILED;
+    }
+    return create_memory(options) ? 0 : STATUS_FAILED;
+}
+
+static int prepare_takeover(struct options *options)
+{
+    char directory[PATH_MAX];
+    if (!record_directory(directory, sizeof directory)) {
+        complain("takeover: /run/pactfs, or $XDG_RUNTIME_DIR/pactfs without root, must be a directory that only this "
+                 "user can change");
+        return STATUS_USAGE;
+    }
+    signals_mask_end(SIG_UNBLOCK); /* The search may wait, and leaves nothing to clean up. */
+    const int status = successor_find(options);
+    signals_mask_end(SIG_BLOCK);
+    if (status)
+        return status;
+    if (options->predecessor < 0)
+        return prepare_mount(options);
+    return map_memory(options) ? 0 : STATUS_FAILED;
+}
+
 int main(int argc, char **argv)
 {
     static struct options options;
@@ -154,14 +193,12 @@ int main(int argc, char **argv)
     sigprocmask(SIG_BLOCK, &signals, NULL);
     if (inheritance)
         return continue_mount(&options, inheritance);
-    options.mount.mountpoint = find_mountpoint(options.mountpoint, options.launch.mountpoint, &options.mount.covered);
-    if (!options.mount.mountpoint)
-        return status_of_failed_start(&options);
-    if (mount_would_stack(options.mount.mountpoint))
+    if (!ready_file_prepare(&options))
         return STATUS_USAGE;
     if (!options.foreground)
         close_inherited(&options);
-    if (!create_memory(&options))
-        return STATUS_FAILED;
+    const int status = options.mount.takeover ? prepare_takeover(&options) : prepare_mount(&options);
+    if (status)
+        return status;
     return supervise(&options, options.foreground ? -1 : go_to_background());
 }

@@ -66,6 +66,9 @@ static const char help[] =
     "  versions               with ro: the kernel serves unchanged files alone, and an open file keeps its content\n"
     "  bg                     if no replica answers within op_timeout, stay mounted and wait in the background\n"
     "  wait                   mount at once, and return when a replica answers, however long that takes\n"
+    "  takeover               take over from a pactfs that serves MOUNTPOINT with this option, as in another "
+    "container\n"
+    "  ready=FILE             keep this empty file in existence while this process serves the tree\n"
     "Options of mount(8) that need no support from the filesystem, such as noexec, noatime and _netdev, work too.\n"
     "\n"
     "Options after -o that need embedded:DIR:\n"
@@ -75,6 +78,7 @@ static const char help[] =
     "\n"
     "Exit status: 0 after umount or SIGTERM, 1 if pactfs cannot mount or continue, 2 for an invalid option or value.\n"
     "With -o wait, 3 if the start has failed and would fail again, as with a key that the replicas refuse.\n"
+    "With -o takeover, 3 if the running mount has to end first.\n"
     "With --reload, 0 if the new program serves, 1 if the reload has failed, 3 if the mount needs a restart.\n";
 
 __attribute__((format(printf, 1, 2), noreturn)) static void usage_error(const char *format, ...)
@@ -157,6 +161,8 @@ static bool read_own_switch(struct mount_options *mount, const char *name, const
         mount->versioned = read_switch(name, value);
     else if (!strcmp(name, "templates"))
         mount->literal = !read_switch(name, value);
+    else if (!strcmp(name, "takeover"))
+        mount->takeover = read_switch(name, value);
     else if (!strcmp(name, "bg"))
         read_patience(mount, MOUNT_IN_BACKGROUND, read_switch(name, value));
     else if (!strcmp(name, "wait"))
@@ -243,6 +249,8 @@ static bool read_own(struct options *options, const char *name, const char *valu
         read_consistency(mount, value);
     else if (!strcmp(name, "cache"))
         mount->cache_file = absolute(value);
+    else if (!strcmp(name, "ready"))
+        options->ready_file = absolute(value);
     else if (!strcmp(name, "lost"))
         mount->lost = read_signal(name, value);
     else if (!strcmp(name, "key"))
@@ -470,7 +478,8 @@ void options_read(int argc, char **argv, const struct launch *launch, struct opt
                                                  {INHERITANCE_OPTION, no_argument, NULL, 'T'},
                                                  {0}};
     static struct repeats repeats; /* It stays reachable if an error ends the process. */
-    *options = (struct options){.mount = {.root = "/"}, .arguments = copy_arguments(argc, argv)};
+    *options = (struct options){
+        .mount = {.root = "/"}, .predecessor = -1, .start_lock = -1, .arguments = copy_arguments(argc, argv)};
     inherited_launch = launch;
     title = argv[0]; /* before getopt orders the words anew */
     title_end = argv[argc - 1] + strlen(argv[argc - 1]);

@@ -9,7 +9,7 @@
 enum {
     STATUS_FAILED = 1,
     STATUS_USAGE = 2,
-    STATUS_PERMANENT = 3, /* A start with -o wait, or a reload, has failed and would fail again. */
+    STATUS_PERMANENT = 3, /* A start with -o wait, a reload or a takeover has failed and would fail again. */
 };
 
 struct options {
@@ -19,9 +19,11 @@ struct options {
     const char *directory;           /* of embedded:DIR, absolute; NULL: servers are remote */
     struct embedded_options replica; /* of embedded:DIR */
     bool foreground;
-    struct mount_options mount; /* servers, keys and mountpoint are filled in later */
-    const char *mountpoint;     /* as given */
-    bool reloads;               /* With --reload, only `mountpoint` is set. */
+    struct mount_options mount;  /* servers, keys and mountpoint are filled in later */
+    const char *mountpoint;      /* as given */
+    bool reloads;                /* With --reload, only `mountpoint` is set. */
+    const char *ready_file;      /* ready=FILE as an absolute path, or NULL. */
+    int predecessor, start_lock; /* A socket and a locked directory of successor.h, or -1. */
     /* These are for the program that a reload starts. */
     char **arguments; /* A copy of the command line without the program. It ends with NULL. */
     struct launch launch;

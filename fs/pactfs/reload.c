@@ -10,24 +10,39 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/pactfs/offer.h"
+#include "fs/pactfs/packet.h"
 #include "fs/pactfs/worker.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
 
-enum { CHECK_MS = 15000, START_MS = 60000 };
+enum { START_MS = 60000, KILLED_EXIT_MS = 1000 };
 
 static void enter_reload_state(struct reload *reload, enum reload_state state)
 {
-    assert(state == RELOAD_IDLE || state == reload->state + 1);
-    assert((reload->asker < 0) == (state == RELOAD_IDLE));
-    assert((reload->candidate.pid > 0) == (state == RELOAD_CHECKS || state == RELOAD_DRAINS));
+    const bool is_takeover = reload->kind == RELOAD_TAKEOVER;
+    if (state == RELOAD_RETIRED)
+        assert(is_takeover && reload->state == RELOAD_STARTS);
+    else
+        assert(state == RELOAD_IDLE || state == reload->state + 1);
+    assert((reload->asker < 0) == (state == RELOAD_IDLE || state == RELOAD_RETIRED));
+    assert((reload->candidate.pid > 0) == (!is_takeover && (state == RELOAD_CHECKS || state == RELOAD_DRAINS)));
+    assert((reload->foreign_worker >= 0) == (is_takeover && (state == RELOAD_DRAINS || state == RELOAD_STARTS)));
     reload->state = state;
     reload->entered_ms = clock_boot_ms();
+}
+
+static void close_if_open(int *fd)
+{
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
 }
 
 static struct inheritance inheritance_of(const struct options *options, int control)
@@ -105,6 +120,7 @@ __attribute__((format(printf, 3, 4))) static void fail_reload(struct reload *rel
     va_end(args);
     if (reload->candidate.pid)
         end_candidate(reload);
+    close_if_open(&reload->foreign_worker);
     log_line("the reload has failed: %s", text);
     reload_socket_answer(reload->asker, status, text);
     reload->asker = -1;
@@ -137,6 +153,11 @@ static void reject_candidate(struct reload *reload)
                 "%s cannot take over: %s", reload->options->launch.program, reload->failure);
 }
 
+static void reject_successor(struct reload *reload)
+{
+    fail_reload(reload, STATUS_FAILED, "the new pactfs cannot take over: %s", reload->failure);
+}
+
 static void report_return(struct reload *reload)
 {
     fail_reload(reload, STATUS_FAILED, "the new worker has failed, so the old program has taken over again: %s",
@@ -147,12 +168,13 @@ static void report_return(struct reload *reload)
 
 /* If the new worker does not renew the session, the old program must return in time to save that session. But a worker
  * that has begun to serve cannot be replaced without a loss, and an embedded replica would only begin its start anew.
- */
+ * A successor's worker must always renew, because its whole container can be frozen. */
 static uint64_t start_deadline_ms(const struct reload *reload)
 {
     const struct handover *handover = reload->options->mount.handover;
     const uint64_t latest_ms = reload->entered_ms + START_MS;
-    if (reload->options->mount.embedded || !atomic_load(&handover->has_checkpoint) || *reload->failure)
+    const bool has_begun = reload->kind == RELOAD_IN_PLACE && !atomic_load(&handover->has_checkpoint);
+    if (reload->options->mount.embedded || has_begun || *reload->failure)
         return latest_ms;
     const uint64_t alive_ms = number_max(reload->entered_ms, atomic_load(&handover->client.renewed_ms));
     return number_min(latest_ms, alive_ms + handover->client.timeout_ms * 2 / 5);
@@ -162,13 +184,15 @@ static uint64_t reload_deadline_ms(const struct reload *reload)
 {
     if (reload->state == RELOAD_STARTS)
         return start_deadline_ms(reload);
-    return reload->entered_ms + (reload->state == RELOAD_DRAINS ? 3 * MOUNT_DRAIN_MS : CHECK_MS);
+    return reload->entered_ms + (reload->state == RELOAD_DRAINS ? RELOAD_DRAIN_MS : RELOAD_CHECK_MS);
 }
 
 static void miss_deadline(struct reload *reload, struct child worker)
 {
     note_failure(reload, "it does not answer");
-    if (reload->state == RELOAD_CHECKS)
+    if (reload->state == RELOAD_CHECKS && reload->kind == RELOAD_TAKEOVER)
+        reject_successor(reload);
+    else if (reload->state == RELOAD_CHECKS)
         reject_candidate(reload);
     else if (reload->state == RELOAD_DRAINS)
         fail_reload(reload, STATUS_FAILED, "the worker does not answer");
@@ -178,34 +202,118 @@ static void miss_deadline(struct reload *reload, struct child worker)
         report_return(reload);
 }
 
-int reload_awaits(const struct reload *reload, int *timeout_ms)
+static int time_left_ms(const struct reload *reload)
 {
     const uint64_t now_ms = clock_boot_ms();
-    *timeout_ms = -1;
-    if (reload->state == RELOAD_IDLE)
-        return reload->listener;
-    *timeout_ms = (int)(number_max(reload_deadline_ms(reload), now_ms + 1) - now_ms);
-    return reload->state == RELOAD_CHECKS ? reload->candidate.control : -1;
+    return (int)(number_max(reload_deadline_ms(reload), now_ms + 1) - now_ms);
+}
+
+int reload_awaits(const struct reload *reload, bool serves, struct pollfd fds[2])
+{
+    fds[0] = fds[1] = (struct pollfd){.fd = -1, .events = POLLIN};
+    if (reload->state == RELOAD_IDLE) {
+        fds[0].fd = reload->listener;
+        fds[1].fd = serves ? reload->takeover_listener : -1;
+        return -1;
+    }
+    if (reload->state == RELOAD_CHECKS)
+        fds[0].fd = reload->kind == RELOAD_TAKEOVER ? reload->asker : reload->candidate.control;
+    return time_left_ms(reload);
+}
+
+/* --- a successor --- */
+
+static bool signal_foreign_worker(const struct reload *reload, int signal)
+{
+    return syscall(SYS_pidfd_send_signal, reload->foreign_worker, signal, NULL, 0) == 0;
+}
+
+static bool is_readable_within(int fd, int timeout_ms)
+{
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, timeout_ms) == 1;
+}
+
+/* Returns whether the successor has said this word. Otherwise it notes the failure. */
+static bool read_successor_reply(struct reload *reload, enum control_word expected)
+{
+    char said[RELOAD_TEXT_BYTES] = "";
+    packet_receive(reload->asker, said, sizeof said - 1, &reload->foreign_worker, expected == SAY_READY ? 1 : 0);
+    if (*said == (char)expected)
+        return true;
+    note_failure(reload, *said == SAY_CANNOT ? said + 1 : "it has ended");
+    return false;
+}
+
+/* A killed worker runs no further instruction, but must still release its files. The wait for that has a limit, because
+ * the kernel holds a ghost thread until our next worker answers. */
+static void take_mount_back(struct reload *reload)
+{
+    signal_foreign_worker(reload, SIGKILL);
+    is_readable_within(reload->foreign_worker, KILLED_EXIT_MS);
+    close_if_open(&reload->foreign_worker);
+    enter_reload_state(reload, RELOAD_RETURNS);
+}
+
+/* This process has no worker meanwhile, and so nothing else to wait for. */
+static void start_successor(struct reload *reload)
+{
+    enter_reload_state(reload, RELOAD_STARTS);
+    send(reload->asker, &(char){SAY_START}, 1, MSG_NOSIGNAL);
+    while (!*reload->failure && !is_readable_within(reload->asker, time_left_ms(reload)))
+        if (clock_boot_ms() >= reload_deadline_ms(reload))
+            note_failure(reload, "it does not answer");
+    shutdown(reload->asker, SHUT_RD);
+    if (!read_successor_reply(reload, SAY_ANSWERS)) {
+        take_mount_back(reload);
+        return;
+    }
+    close_if_open(&reload->foreign_worker);
+    close_if_open(&reload->asker);
+    enter_reload_state(reload, RELOAD_RETIRED);
 }
 
 /* --- the steps --- */
+
+void reload_listen(struct reload *reload)
+{
+    const struct mount_options *mount = &reload->options->mount;
+    if (reload->listener < 0)
+        reload->listener = reload_socket_listen(mount->handover->device);
+    if (reload->takeover_listener < 0 && mount->takeover)
+        reload->takeover_listener = takeover_socket_listen(mount->handover->device);
+}
+
+void reload_stop_listening(struct reload *reload)
+{
+    close_if_open(&reload->listener);
+    close_if_open(&reload->takeover_listener);
+}
 
 /* The kernel gives the device number to the next mount at once, while our worker may still be closing its session. A
  * request to our address is then meant for that mount. */
 static void stop_listening_if_unmounted(struct reload *reload)
 {
     struct pollfd device = {.fd = reload->options->mount.device};
-    if (reload->listener < 0 || poll(&device, 1, 0) != 1 || !(device.revents & POLLERR))
+    if (poll(&device, 1, 0) == 1 && (device.revents & POLLERR))
+        reload_stop_listening(reload);
+}
+
+/* A successor waits in the queue until the mount serves, or has ended and can be made anew. */
+static void accept_asker(struct reload *reload, bool serves)
+{
+    reload->kind = RELOAD_IN_PLACE;
+    reload->asker = reload_socket_accept(reload->listener);
+    if (reload->asker >= 0 || !serves)
         return;
-    close(reload->listener);
-    reload->listener = -1;
+    reload->kind = RELOAD_TAKEOVER;
+    reload->asker = takeover_socket_accept(reload->takeover_listener);
 }
 
 static void accept_reload(struct reload *reload, bool serves)
 {
     const struct options *options = reload->options;
     stop_listening_if_unmounted(reload);
-    reload->asker = reload_socket_accept(reload->listener);
+    accept_asker(reload, serves);
     *reload->failure = '\0';
     if (reload->asker < 0)
         return;
@@ -214,10 +322,18 @@ static void accept_reload(struct reload *reload, bool serves)
     else if (options->handover_fd < 0 || (options->mount.versioned && options->versions_fd < 0))
         fail_reload(reload, STATUS_PERMANENT,
                     "the mount was started with a limit on the size of files; restart the mount");
-    else if (!start_candidate(reload))
+    else if (reload->kind == RELOAD_TAKEOVER && !offer_send(reload->asker, options))
+        fail_reload(reload, STATUS_FAILED, "the mount cannot be offered to the new pactfs: %s", strerror(errno));
+    else if (reload->kind == RELOAD_IN_PLACE && !start_candidate(reload))
         fail_reload(reload, STATUS_FAILED, "%s: %s", options->launch.program, strerror(errno));
     else
         enter_reload_state(reload, RELOAD_CHECKS);
+}
+
+static void begin_drain(struct reload *reload, struct child worker)
+{
+    send(worker.control, &(char){SAY_DRAIN}, 1, MSG_NOSIGNAL);
+    enter_reload_state(reload, RELOAD_DRAINS);
 }
 
 static void hear_candidate(struct reload *reload, struct child worker)
@@ -229,8 +345,20 @@ static void hear_candidate(struct reload *reload, struct child worker)
         reject_candidate(reload);
         return;
     }
-    send(worker.control, &(char){SAY_DRAIN}, 1, MSG_NOSIGNAL);
-    enter_reload_state(reload, RELOAD_DRAINS);
+    begin_drain(reload, worker);
+}
+
+/* Without the right to kill the new worker, this process could not take the mount back. */
+static void check_successor(struct reload *reload, struct child worker)
+{
+    if (!is_readable_within(reload->asker, 0))
+        return;
+    if (!read_successor_reply(reload, SAY_READY))
+        reject_successor(reload);
+    else if (!signal_foreign_worker(reload, 0))
+        fail_reload(reload, STATUS_FAILED, "the running mount cannot signal the new worker: %s", strerror(errno));
+    else
+        begin_drain(reload, worker);
 }
 
 void reload_step(struct reload *reload, struct child worker, bool serves)
@@ -241,6 +369,8 @@ void reload_step(struct reload *reload, struct child worker, bool serves)
         miss_deadline(reload, worker);
     else if (reload->state == RELOAD_CHECKS && !serves)
         fail_reload(reload, STATUS_FAILED, "the mount has ended");
+    else if (reload->state == RELOAD_CHECKS && reload->kind == RELOAD_TAKEOVER)
+        check_successor(reload, worker);
     else if (reload->state == RELOAD_CHECKS)
         hear_candidate(reload, worker);
 }
@@ -256,6 +386,10 @@ void reload_refused(struct reload *reload, const char *reason)
 bool reload_replace(struct reload *reload, struct child *worker, int status)
 {
     if (reload->state == RELOAD_DRAINS && atomic_load(&reload->options->mount.handover->has_checkpoint)) {
+        if (reload->kind == RELOAD_TAKEOVER) {
+            start_successor(reload);
+            return false;
+        }
         *worker = reload->candidate;
         reload->candidate.pid = 0;
         close(reload->messages);
@@ -263,7 +397,7 @@ bool reload_replace(struct reload *reload, struct child *worker, int status)
         enter_reload_state(reload, RELOAD_STARTS);
         return true;
     }
-    if (reload->candidate.pid) {
+    if (reload->state == RELOAD_CHECKS || reload->state == RELOAD_DRAINS) {
         fail_reload(reload, STATUS_FAILED, "the worker has ended meanwhile");
     } else if (reload->state == RELOAD_STARTS) {
         note_wait_status(reload, status);
@@ -304,6 +438,7 @@ void reload_answered(struct reload *reload, struct child worker)
 void reload_conclude(struct reload *reload, const struct inheritance *inheritance)
 {
     reload->listener = inheritance->fds[FD_LISTENER];
+    reload_listen(reload);
     log_at(LOG_NOTICE, "the mount at %s is reloaded, and runs release %s", inheritance->launch.mountpoint,
            PACT_VERSION);
     reload_socket_answer(inheritance->fds[FD_ASKER], 0, "");

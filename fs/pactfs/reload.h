@@ -1,4 +1,4 @@
-/* reload.h - the supervisor's side of a reload.
+/* reload.h - the supervisor's side of a reload, and of a takeover by another supervisor.
  *
  * The old supervisor stays until the new worker answers. It can therefore always fork a worker of the old program,
  * even if that program's files are gone.
@@ -11,15 +11,22 @@
  *   STARTS    the candidate starts as the worker           IDLE, in the new supervisor; RETURNS if it fails
  *   RETURNS   a worker of the old program starts           IDLE
  *
- * There is an asker and a deadline in each state but IDLE. There is a candidate exactly in CHECKS and DRAINS. Further
- * requests wait in the listener's queue. */
+ * In a takeover, the asker is another supervisor, and the candidate is a child of that *successor* (successor.h). The
+ * states are the same, but a success in STARTS leads to RETIRED, in which this supervisor has no mount any more.
+ *
+ * There is an asker and a deadline in each state but IDLE and RETIRED. A reload has a candidate exactly in CHECKS and
+ * DRAINS. Further requests wait in the listeners' queues. */
 #ifndef PACT_RELOAD_H
 #define PACT_RELOAD_H
+
+#include <poll.h>
 
 #include "fs/pactfs/options.h"
 #include "fs/pactfs/reload_socket.h"
 
-enum reload_state { RELOAD_IDLE, RELOAD_CHECKS, RELOAD_DRAINS, RELOAD_STARTS, RELOAD_RETURNS };
+enum reload_state { RELOAD_IDLE, RELOAD_CHECKS, RELOAD_DRAINS, RELOAD_STARTS, RELOAD_RETURNS, RELOAD_RETIRED };
+enum reload_kind { RELOAD_IN_PLACE, RELOAD_TAKEOVER };
+enum { RELOAD_CHECK_MS = 15000, RELOAD_DRAIN_MS = 3 * MOUNT_DRAIN_MS };
 
 /* A child of the supervisor. */
 struct child {
@@ -29,8 +36,10 @@ struct child {
 
 struct reload {
     enum reload_state state;
+    enum reload_kind kind; /* It has no meaning in IDLE. */
     const struct options *options;
-    int listener, asker;
+    int listener, takeover_listener, asker;
+    int foreign_worker;              /* A pidfd of the successor's candidate in DRAINS and STARTS, or else -1. */
     struct child candidate;          /* Its pid is 0 if there is none. */
     int messages;                    /* The pipe that is the candidate's standard error. */
     struct stat program;             /* The file from which the candidate was started. */
@@ -38,16 +47,22 @@ struct reload {
     char failure[RELOAD_TEXT_BYTES]; /* Why the new worker has failed, or empty. */
 };
 
-/* Returns a descriptor to poll, or -1. *timeout_ms is for poll too. */
-int reload_awaits(const struct reload *reload, int *timeout_ms);
-/* Handles that descriptor and the deadline. `serves` says whether the worker answers and is not about to end. */
+/* These open the listeners that are missing, and close all listeners. */
+void reload_listen(struct reload *reload);
+void reload_stop_listening(struct reload *reload);
+
+/* Sets the descriptors to poll, and returns the timeout for poll. `serves` says whether the worker answers and is not
+ * about to end. */
+int reload_awaits(const struct reload *reload, bool serves, struct pollfd fds[2]);
+/* Handles those descriptors and the deadline. */
 void reload_step(struct reload *reload, struct child worker, bool serves);
 
 /* The worker has said SAY_CANNOT. */
 void reload_refused(struct reload *reload, const char *reason);
 /* The worker has said SAY_ANSWERS. If it is the new one, this process executes the new program. */
 void reload_answered(struct reload *reload, struct child worker);
-/* The worker has ended with this wait status. Returns true if the candidate has taken its place in *worker. */
+/* The worker has ended with this wait status. Returns true if the candidate has taken its place in *worker. In a
+ * takeover, this call lasts for all of STARTS, and returns false. */
 bool reload_replace(struct reload *reload, struct child *worker, int status);
 
 /* Reports the success in the new supervisor. */

@@ -10,7 +10,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "fs/mount/processes/record.h"
 #include "fs/pactfs/options.h"
+#include "fs/pactfs/packet.h"
 #include "proto/base/memory.h"
 #include "proto/os/mountinfo.h"
 #include "proto/os/stderr_line.h"
@@ -23,25 +25,19 @@ static const char reload_request[] = "reload";
 
 enum socket_end { END_LISTENS, END_CONNECTS };
 
-/* Returns a descriptor that does not block, or -1. */
+/* Returns a descriptor that does not block, or -1. A name is abstract unless it begins with a slash. */
 static int open_socket(const char *name, enum socket_end end)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const struct sockaddr *at = (const struct sockaddr *)&address;
     const size_t name_len = strnlen(name, sizeof address.sun_path - 1);
     const socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + name_len);
-    memcpy(address.sun_path + 1, name, name_len);
+    memcpy(address.sun_path + (*name == '/' ? 0 : 1), name, name_len);
     const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0 || (end == END_LISTENS ? !bind(fd, at, len) && !listen(fd, SOMAXCONN) : !connect(fd, at, len)))
         return fd;
     close(fd);
     return -1;
-}
-
-static bool peer_is(int fd, uid_t uid)
-{
-    struct ucred peer;
-    return !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}) && peer.uid == uid;
 }
 
 /* --- the supervisor --- */
@@ -74,7 +70,7 @@ int reload_socket_accept(int listener)
     const int asker = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (asker < 0)
         return -1;
-    if (!peer_is(asker, 0) && !peer_is(asker, geteuid()))
+    if (!packet_peer_is(asker, 0) && !packet_peer_is(asker, geteuid()))
         reload_socket_answer(asker, STATUS_FAILED, "only root and the mount's owner may reload it");
     else if (!asks_for_reload(asker))
         reload_socket_answer(asker, STATUS_FAILED, "the mount has got no request that it knows");
@@ -83,26 +79,58 @@ int reload_socket_accept(int listener)
     return -1;
 }
 
+/* --- a takeover --- */
+
+static int open_takeover_socket(dev_t device, enum socket_end end)
+{
+    char directory[PATH_MAX], path[sizeof((struct sockaddr_un){0}.sun_path)];
+    if (!record_directory(directory, sizeof directory) ||
+        snprintf(path, sizeof path, "%s/takeover-%u:%u", directory, major(device), minor(device)) >= (int)sizeof path)
+        return -1;
+    if (end == END_LISTENS)
+        unlink(path);
+    return open_socket(path, end);
+}
+
+int takeover_socket_listen(dev_t device)
+{
+    return open_takeover_socket(device, END_LISTENS);
+}
+
+int takeover_socket_accept(int listener)
+{
+    const int asker = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (asker < 0 || packet_peer_is(asker, geteuid()))
+        return asker;
+    reload_socket_answer(asker, STATUS_PERMANENT, ONLY_OWNER_TAKES_OVER);
+    return -1;
+}
+
+/* No other user can make a socket in that directory. */
+int takeover_socket_connect(dev_t device)
+{
+    return open_takeover_socket(device, END_CONNECTS);
+}
+
 /* --- the command --- */
 
-/* Finds the pactfs on top at the path. A trailing slash would make realpath ask the mount, which may not answer. */
-static bool find_pactfs(const char *mountpoint, dev_t *device, uid_t *owner)
+/* A trailing slash would make realpath ask the mount, which may not answer. */
+bool reload_socket_find_mount(const char *mountpoint, char path[PATH_MAX], struct found_mount *found)
 {
     char *given = mem_text(mountpoint);
     struct mountinfo table;
     bool is_pactfs = false;
     for (size_t len = strlen(given); len > 1 && given[len - 1] == '/';)
         given[--len] = '\0';
-    char *path = realpath(given, NULL);
+    if (!realpath(given, path))
+        snprintf(path, PATH_MAX, "%s", given);
     mountinfo_open(&table, 0);
     while (mountinfo_next(&table))
-        if (strcmp(table.point, path ? path : given) == 0) {
+        if (strcmp(table.point, path) == 0) {
             is_pactfs = strcmp(table.type, MOUNT_TYPE) == 0;
-            *device = table.device;
-            *owner = table.owner;
+            *found = (struct found_mount){table.device, table.owner, strcmp(table.root, "/") == 0};
         }
     mountinfo_close(&table);
-    free(path);
     free(given);
     return is_pactfs;
 }
@@ -120,7 +148,7 @@ static int connect_to_supervisor(dev_t device, uid_t owner)
         line[strcspn(line, "\n")] = '\0';
         const char *name = strstr(line, start);
         fd = name ? open_socket(name + strlen(" @"), END_CONNECTS) : -1;
-        if (fd >= 0 && !peer_is(fd, owner)) {
+        if (fd >= 0 && !packet_peer_is(fd, owner)) {
             close(fd);
             fd = -1;
         }
@@ -135,14 +163,12 @@ static int say_not_reloaded(const char *mountpoint, int status, const char *reas
     return status;
 }
 
-/* A supervisor that refuses does not read the request. The kernel then reports ECONNRESET once, before the answer. */
 static int exchange(int fd, const char *mountpoint)
 {
     char answer[RELOAD_TEXT_BYTES + 2] = "";
     fcntl(fd, F_SETFL, 0);
     send(fd, reload_request, strlen(reload_request), MSG_NOSIGNAL);
-    while (recv(fd, answer, sizeof answer - 1, 0) < 0 && (errno == EINTR || errno == ECONNRESET))
-        ;
+    packet_receive(fd, answer, sizeof answer - 1, NULL, 0);
     close(fd);
     if (*answer < '0' || *answer > '9')
         return NO_ANSWER;
@@ -154,13 +180,13 @@ static int exchange(int fd, const char *mountpoint)
 int reload_socket_ask(const char *mountpoint)
 {
     enum { LIST_READS = 3, EARLIER_MOUNTS = 64 };
-    dev_t device = 0;
-    uid_t owner = 0;
-    if (!find_pactfs(mountpoint, &device, &owner))
+    struct found_mount found = {0};
+    char path[PATH_MAX];
+    if (!reload_socket_find_mount(mountpoint, path, &found))
         return say_not_reloaded(mountpoint, STATUS_USAGE, "no pactfs is mounted there");
     int unanswered = 0;
     for (int i = 0; i < LIST_READS + unanswered && unanswered <= EARLIER_MOUNTS; i++) {
-        const int fd = connect_to_supervisor(device, owner);
+        const int fd = connect_to_supervisor(found.device, found.owner);
         if (fd < 0)
             continue;
         const int status = exchange(fd, mountpoint);

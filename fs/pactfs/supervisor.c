@@ -8,7 +8,8 @@
  *     next; so a worker's first thread never asks the mount for anything.
  *  3. What a worker must know of the one before is in the handover (fs/mount/base/handover.h), which belongs to this
  *     process. This process reads only what it needs to decide whether another worker can go on.
- *  4. This process touches neither the mount nor the network, has one thread, and waits in one place.
+ *  4. This process touches neither the mount nor the network, has one thread, and waits in one place except in a
+ * takeover.
  *  5. A worker does not outlive this process: the mount then answers ENOTCONN. It is not unmounted: no program is to
  *     write into the directory below.
  *
@@ -21,6 +22,7 @@
  *  serving    is killed, or crashes           starting anew, with another
  *             was told to end, not by us      it is killed
  *             leaves a checkpoint             starting anew, with the candidate of reload.h
+ *             leaves it to a successor        the end, with 0: the mount stays, and the successor serves it
  *             ends                            the end, with its status
  *  … anew     says that the mount answers     serving
  *             ends: it cannot go on           the end, with its status: the mount stays, dead
@@ -36,6 +38,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -46,8 +49,12 @@
 
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/versions/version_store.h"
+#include "fs/pactfs/packet.h"
+#include "fs/pactfs/ready_file.h"
 #include "fs/pactfs/reload.h"
 #include "fs/pactfs/signals.h"
+#include "fs/pactfs/successor.h"
 #include "fs/pactfs/worker.h"
 #include "proto/net/resolver.h"
 #include "proto/os/clock.h"
@@ -100,17 +107,20 @@ static bool has_drained(const struct supervisor *supervisor)
     return supervisor->answers && atomic_load(&supervisor->options->mount.handover->has_checkpoint);
 }
 
-/* Only a worker that serves can end the session cleanly. So signals stay pending while a reload changes the workers. */
+/* Only a worker that serves can end the session cleanly. So signals stay pending while a reload changes the workers.
+ * They also wait for a successor that has arrived, because they are then meant for this process and not for the mount.
+ */
 static bool defers_signals(const struct supervisor *supervisor)
 {
-    return supervisor->reload.state > RELOAD_CHECKS;
+    const struct reload *reload = &supervisor->reload;
+    return reload->state > (reload->kind == RELOAD_TAKEOVER ? RELOAD_IDLE : RELOAD_CHECKS);
 }
 
 /* --- a worker's beginning --- */
 
 __attribute__((noreturn)) static void become_worker(struct supervisor *supervisor, pid_t parent, int control)
 {
-    close(supervisor->reload.listener);
+    reload_stop_listening(&supervisor->reload);
     close(supervisor->reload.asker);
     close(supervisor->signals);
     close(supervisor->worker.control);
@@ -118,7 +128,7 @@ __attribute__((noreturn)) static void become_worker(struct supervisor *superviso
         close(supervisor->ready);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != parent)
         _exit(1);
-    exit(work(supervisor->options, control));
+    exit((supervisor->options->predecessor >= 0 ? work_for_successor : work)(supervisor->options, control));
 }
 
 static void watch_worker(struct supervisor *supervisor)
@@ -157,22 +167,6 @@ static bool start_worker(struct supervisor *supervisor)
 
 /* --- what a worker says --- */
 
-static void send_device(const struct supervisor *supervisor, char word, int device)
-{
-    union {
-        struct cmsghdr head;
-        char room[CMSG_SPACE(sizeof(int))];
-    } control = {.head = {.cmsg_len = CMSG_LEN(sizeof device), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
-    struct iovec iov = {&word, 1};
-    struct msghdr message = {.msg_iov = &iov, .msg_iovlen = 1};
-    if (device >= 0) {
-        message.msg_control = &control;
-        message.msg_controllen = sizeof control;
-        memcpy(CMSG_DATA(&control.head), &device, sizeof device);
-    }
-    sendmsg(supervisor->worker.control, &message, MSG_NOSIGNAL);
-}
-
 /* A command that goes to the background is not the service, although it may have inherited the service's socket. */
 static void notify_status(const struct supervisor *supervisor, const char *text)
 {
@@ -185,10 +179,11 @@ static void attach(struct supervisor *supervisor)
     struct mount_options *mount = &supervisor->options->mount;
     if (!supervisor->attached)
         supervisor->attached = mount_attach(mount);
-    if (supervisor->attached && supervisor->reload.listener < 0)
-        supervisor->reload.listener = reload_socket_listen(mount->handover->device);
+    if (supervisor->attached)
+        reload_listen(&supervisor->reload);
+    successor_unlock(supervisor->options);
     mount->device = supervisor->attached ? mount_attached_device(supervisor->attached) : -1;
-    send_device(supervisor, supervisor->attached ? SAY_ATTACH : SAY_NO, mount->device);
+    packet_send(supervisor->worker.control, &(char){supervisor->attached ? SAY_ATTACH : SAY_NO}, 1, &mount->device, 1);
     if (supervisor->attached && mount_is_early(mount)) {
         mount_alert_covered(mount->mountpoint);
         notify_status(supervisor, "STATUS=waiting for a replica");
@@ -266,8 +261,10 @@ static bool hear(struct supervisor *supervisor)
     if (word == SAY_CANNOT)
         reload_refused(&supervisor->reload, said + 1);
     supervisor->answers |= word == SAY_ANSWERS;
-    if (word == SAY_ANSWERS)
+    if (word == SAY_ANSWERS) {
+        ready_file_create(supervisor->options);
         notify_status(supervisor, "STATUS=");
+    }
     if ((word == SAY_ANSWERS || word == SAY_WAITS) && !tell_ready(supervisor))
         end_worker(supervisor);
     if (word == SAY_ANSWERS && !supervisor->ending)
@@ -308,17 +305,18 @@ static int wait_for_worker(struct supervisor *supervisor)
                            {.fd = supervisor->thread, .events = POLLIN},
                            {.fd = -1},
                            {.fd = -1},
-                           {.events = POLLIN}};
+                           {.fd = -1},
+                           {.fd = -1}};
     do {
-        int timeout_ms;
         if (!defers_signals(supervisor))
             take_signals(supervisor);
-        reload_step(&supervisor->reload, supervisor->worker, supervisor->answers && !supervisor->ending);
+        const bool serves = supervisor->answers && !supervisor->ending;
+        reload_step(&supervisor->reload, supervisor->worker, serves);
         fds[0].fd = defers_signals(supervisor) ? -1 : supervisor->signals;
-        fds[5].fd = reload_awaits(&supervisor->reload, &timeout_ms);
+        const int timeout_ms = reload_awaits(&supervisor->reload, serves, &fds[5]);
         fds[3].fd = device_to_watch(supervisor);
         fds[4].fd = supervisor->ending ? -1 : supervisor->ready; /* It fails when the starting command is killed. */
-        if (poll(fds, 6, timeout_ms) < 0 && errno != EINTR)
+        if (poll(fds, sizeof fds / sizeof *fds, timeout_ms) < 0 && errno != EINTR)
             break;
         if ((fds[3].revents | fds[4].revents) & POLLERR)
             end_worker(supervisor);
@@ -376,24 +374,53 @@ static int open_signals(void)
     return signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-/* Returns false if the mount is to end. */
+/* Returns false if the mount is to end, or belongs to a successor. */
 static bool replace_worker(struct supervisor *supervisor, int status)
 {
     const bool is_planned = has_drained(supervisor) || supervisor->reload.state == RELOAD_STARTS;
     if (!reload_replace(&supervisor->reload, &supervisor->worker, status))
-        return goes_on(supervisor, status, is_planned) && start_worker(supervisor);
+        return supervisor->reload.state != RELOAD_RETIRED && goes_on(supervisor, status, is_planned) &&
+               start_worker(supervisor);
     watch_worker(supervisor);
     return true;
 }
 
-/* Follows the worker and its successors until the mount ends. Returns the exit status. */
+/* A container runtime would restart a process that ends, and the restarted one would take the mount back. So a process
+ * in the foreground stays until it is told to end, but keeps nothing of the mount. */
+static int retire_supervisor(struct supervisor *supervisor)
+{
+    const struct options *options = supervisor->options;
+    const struct mount_options *mount = &options->mount;
+    struct signalfd_siginfo info;
+    if (supervisor->attached)
+        mount_detach(supervisor->attached, mount, true);
+    munmap(mount->handover, sizeof *mount->handover);
+    close(options->handover_fd);
+    close(mount->checkpoint);
+    if (mount->versions) {
+        munmap(mount->versions, sizeof *mount->versions);
+        close(options->versions_fd);
+    }
+    log_at(LOG_NOTICE, "another pactfs has taken over the mount at %s", mount->mountpoint);
+    supervisor->worker.pid = 0;
+    fcntl(supervisor->signals, F_SETFL, 0);
+    do
+        reap_previous(supervisor);
+    while (options->foreground && read(supervisor->signals, &info, sizeof info) > 0 && info.ssi_signo == SIGCHLD);
+    return 0;
+}
+
+/* Follows the workers until the mount ends. Returns the exit status. */
 static int keep_mount(struct supervisor *supervisor)
 {
     int status;
     do
         status = wait_for_worker(supervisor);
     while (replace_worker(supervisor, status));
-    close(supervisor->reload.listener); /* The next mount may get the same device. */
+    reload_stop_listening(&supervisor->reload); /* The next mount may get the same device. */
+    ready_file_remove(supervisor->options);
+    if (supervisor->reload.state == RELOAD_RETIRED)
+        return retire_supervisor(supervisor);
     bool killed = WIFSIGNALED(status), served = is_in_use(supervisor);
     bool cannot_go_on = served && !supervisor->ending && (killed || !supervisor->answers);
     if (killed && !supervisor->ending && !is_kept(supervisor))
@@ -405,21 +432,40 @@ static int keep_mount(struct supervisor *supervisor)
 
 static bool begin_supervisor(struct supervisor *supervisor, struct options *options, int ready)
 {
-    *supervisor = (struct supervisor){.options = options,
-                                      .ready = ready,
-                                      .signals = open_signals(),
-                                      .reload = {.options = options, .listener = -1, .asker = -1}};
+    *supervisor = (struct supervisor){
+        .options = options,
+        .ready = ready,
+        .signals = open_signals(),
+        .reload = {.options = options, .listener = -1, .takeover_listener = -1, .asker = -1, .foreign_worker = -1}};
     if (supervisor->signals >= 0 && resolver_share())
         return true;
     stderr_line("pactfs", "cannot start: %s", strerror(errno));
     return false;
 }
 
+/* Returns 0 or the exit status. The mount goes on even if the starting command is gone, because programs use it. */
+static int take_mount_over(struct supervisor *supervisor)
+{
+    struct options *options = supervisor->options;
+    const int status = successor_take_over(options, supervisor->worker, &supervisor->reload);
+    if (status)
+        return status;
+    options->mount.former_name = options->mount.former_mountpoint = NULL;
+    supervisor->attached = mount_adopt(&options->mount);
+    supervisor->answers = true;
+    ready_file_create(options);
+    (void)tell_ready(supervisor);
+    log_at(LOG_NOTICE, "the mount at %s is taken over, and runs release %s", options->mount.mountpoint, PACT_VERSION);
+    return 0;
+}
+
 int supervise(struct options *options, int ready)
 {
     struct supervisor supervisor;
-    return begin_supervisor(&supervisor, options, ready) && start_worker(&supervisor) ? keep_mount(&supervisor)
-                                                                                      : STATUS_FAILED;
+    if (!begin_supervisor(&supervisor, options, ready) || !start_worker(&supervisor))
+        return STATUS_FAILED;
+    const int status = options->predecessor >= 0 ? take_mount_over(&supervisor) : 0;
+    return status ? status : keep_mount(&supervisor);
 }
 
 /* A later worker needs the replicas' addresses even if the name server is down by then. */

@@ -8,7 +8,8 @@
 #include "fs/pactfs/options.h"
 
 /* Starts a worker, and another whenever one is killed; returns when the mount has ended: the exit status. `ready`: a
- * descriptor on which to say once that the mount answers; -1: stays in the foreground. */
+ * descriptor on which to say once that the mount answers; -1: stays in the foreground. With options->predecessor, it
+ * takes that supervisor's mount over first. */
 int supervise(struct options *options, int ready);
 /* Does the same after a reload, whose new worker already answers. */
 int supervise_inherited(struct options *options, const struct inheritance *inheritance);

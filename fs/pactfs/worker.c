@@ -18,6 +18,8 @@
 #include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/worker/inflow.h"
+#include "fs/pactfs/contact.h"
+#include "fs/pactfs/packet.h"
 #include "fs/pactfs/signals.h"
 #include "proto/base/memory.h"
 #include "proto/os/descriptors.h"
@@ -25,7 +27,7 @@
 #include "proto/os/log_queue.h"
 #include "replica/runtime/embedded.h"
 
-enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20, CONTACT_MS = 5000 };
+enum { BUSY_TRIES = 100, BUSY_WAIT_MS = 20 };
 
 static _Atomic int failure; /* why the embedded replica ended */
 static int supervisor;      /* the socket */
@@ -53,10 +55,10 @@ static bool say(char word)
     return send(supervisor, &word, 1, MSG_NOSIGNAL) == 1;
 }
 
-static void say_cannot(const char *reason)
+void say_cannot(int peer, const char *reason)
 {
     char *message = mem_format("%c%s", SAY_CANNOT, reason);
-    send(supervisor, message, strlen(message), MSG_NOSIGNAL);
+    send(peer, message, strlen(message), MSG_NOSIGNAL);
     free(message);
 }
 
@@ -76,7 +78,7 @@ static void hear_supervisor(struct mount *mount)
         return;
     if (mount_drain(mount, text, sizeof text) == ERR_OK)
         leave_mount(0);
-    say_cannot(text);
+    say_cannot(supervisor, text);
 }
 
 /* The mount's end is the supervisor's to decide, or our own; one that others send here ends this process at most, as
@@ -100,19 +102,9 @@ static void wait_for_end(struct mount *mount, int signals)
 static int ask_for_device(void)
 {
     char word = SAY_NO;
-    union {
-        struct cmsghdr head;
-        char room[CMSG_SPACE(sizeof(int))];
-    } control;
-    struct iovec iov = {&word, 1};
-    struct msghdr message = {
-        .msg_iov = &iov, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
     int device = -1;
-    if (!say(SAY_ATTACH) || recvmsg(supervisor, &message, MSG_CMSG_CLOEXEC) != 1 || word != SAY_ATTACH)
+    if (!say(SAY_ATTACH) || packet_receive(supervisor, &word, 1, &device, 1) != 1 || word != SAY_ATTACH)
         return -1;
-    const struct cmsghdr *head = CMSG_FIRSTHDR(&message);
-    if (head && head->cmsg_type == SCM_RIGHTS && head->cmsg_len == CMSG_LEN(sizeof device))
-        memcpy(&device, CMSG_DATA(head), sizeof device);
     return device;
 }
 
@@ -214,7 +206,7 @@ static int run_as_worker(struct options *options, int control)
     struct embedded *embedded = NULL;
     struct mount *mount = NULL;
     char text[512] = "";
-    bool again = options->mount.in_use;
+    const bool again = options->mount.in_use && !options->mount.former_name;
     supervisor = control;
     options->mount.ended = on_ended;
     options->mount.waits = go_on_waiting;
@@ -230,8 +222,8 @@ static int run_as_worker(struct options *options, int control)
     if (code == ERR_OK)
         code = mount_start(&options->mount, &mount, text, sizeof text);
     if (code != ERR_OK && options->mount.is_on_trial) {
-        say_cannot(*text ? text : error_text(code));
-        leave_mount(STATUS_FAILED);
+        say_cannot(supervisor, *text ? text : error_text(code));
+        leave_mount(code == ERR_ACCESS ? STATUS_PERMANENT : STATUS_FAILED);
     }
     if (code != ERR_OK)
         log_at(LOG_ERR, "%s", *text ? text : error_text(code));
@@ -258,45 +250,40 @@ int work(struct options *options, int control)
 
 /* --- a reload's candidate --- */
 
-/* The running worker's link does not show that a new process finds the replicas' addresses, and is admitted. */
-static int contact_replica(const struct options *options, char *text, size_t text_len)
+static int work_on_trial(struct options *options)
 {
-    const struct client_handover *handover = &options->mount.handover->client;
-    char members[SERVERS_TEXT_BYTES];
-    struct client_options reach = {.servers = options->addresses,
-                                   .keys = options->mount.keys,
-                                   .key_file = options->mount.key_file,
-                                   .observer = true,
-                                   .asks_only = true,
-                                   .unknown_hosts = true};
-    struct client *client;
-    if (atomic_load(&handover->members_zxid)) {
-        servers_print(&handover->servers, members);
-        reach.servers = members;
-    }
-    int code = client_open(&reach, &client, text, text_len);
-    if (code != ERR_OK)
-        return code;
-    code = client_wait_ready(client, CONTACT_MS);
-    client_close(client);
-    return code == ERR_OK ? code : error_say(code, text, text_len, "%s", client_ready_text(&reach.keys, code));
+    char word = 0;
+    if (!say(SAY_READY) || recv(supervisor, &word, 1, 0) != 1 || word != SAY_START)
+        return STATUS_FAILED;
+    options->mount.in_use = options->mount.is_on_trial = true;
+    return run_as_worker(options, supervisor);
 }
 
 int work_as_candidate(struct options *options, const struct inheritance *inheritance)
 {
-    char word = 0, text[512];
+    char text[512];
     supervisor = inheritance->fds[FD_CONTROL];
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* The execution of a file with capabilities has cleared this setting. */
     heap_trimmer_start(HEAPS_SHARED);
-    if (!options->directory && contact_replica(options, text, sizeof text) != ERR_OK) {
+    if (contact_replica(options, text, sizeof text) != ERR_OK) {
         fprintf(stderr, "%s\n", text);
         return STATUS_FAILED;
     }
     log_queue_flush();
     dup2(inheritance->fds[FD_LOG], STDERR_FILENO);
     close(inheritance->fds[FD_LOG]);
-    if (!say(SAY_READY) || recv(supervisor, &word, 1, 0) != 1 || word != SAY_START)
-        return STATUS_FAILED;
-    options->mount.in_use = options->mount.is_on_trial = true;
-    return run_as_worker(options, supervisor);
+    return work_on_trial(options);
+}
+
+int work_for_successor(struct options *options, int control)
+{
+    char text[512];
+    supervisor = control;
+    close(options->predecessor);
+    heap_trimmer_start(HEAPS_SHARED);
+    const int code = contact_same_cluster(options, text, sizeof text);
+    if (code == ERR_OK)
+        return work_on_trial(options);
+    say_cannot(supervisor, text);
+    leave_mount(code == ERR_OTHER_CLUSTER ? STATUS_PERMANENT : STATUS_FAILED);
 }

@@ -18,6 +18,9 @@ enum control_word {
     SAY_CANNOT = 'C',  /* the worker, with a reason behind the byte: it cannot do one of those two */
 };
 
+/* Sends SAY_CANNOT. */
+void say_cannot(int peer, const char *reason);
+
 /* Into the background: a session of its own, and from now on lines go to syslog. */
 void leave_terminal(void);
 
@@ -25,5 +28,7 @@ void leave_terminal(void);
 int work(struct options *options, int control);
 /* Checks that this program can take over the mount, waits for its turn, and then does the same. */
 int work_as_candidate(struct options *options, const struct inheritance *inheritance);
+/* Does that as the first worker of a successor, whose servers may be those of another cluster. */
+int work_for_successor(struct options *options, int control);
 
 #endif

@@ -52,8 +52,7 @@ struct record {
 
 /* --- the place --- */
 
-/* Finds our own directory, and creates it if necessary. */
-static bool find_directory(char *path, size_t cap)
+bool record_directory(char *path, size_t cap)
 {
     const char *runtime = geteuid() == 0 ? "/run" : getenv("XDG_RUNTIME_DIR");
     struct stat stat_of;
@@ -70,7 +69,7 @@ static void find_path(struct record *record)
     char directory[PATH_MAX - 32];
     uint64_t hash = hash_bytes(record->mountpoint, strlen(record->mountpoint) + 1, 0);
     hash = hash_bytes(record->servers, strlen(record->servers) + 1, hash);
-    if (!find_directory(directory, sizeof directory)) {
+    if (!record_directory(directory, sizeof directory)) {
         log_line("who holds locks is not recorded: there is no directory for it in /run or $XDG_RUNTIME_DIR");
         return;
     }
@@ -381,6 +380,24 @@ void record_begin(struct record *record, const struct client_identity *session)
     record->session = *session;
     if (!known)
         write_anew(record);
+    mutex_unlock(&record->lock);
+}
+
+void record_move(struct record *record, const char *servers, const char *mountpoint)
+{
+    mutex_lock(&record->lock);
+    if (record->path[0] && (strcmp(record->servers, servers) != 0 || strcmp(record->mountpoint, mountpoint) != 0)) {
+        char *former = mem_text(record->path);
+        free(record->servers);
+        free(record->mountpoint);
+        record->servers = mem_text(servers);
+        record->mountpoint = mem_text(mountpoint);
+        find_path(record);
+        if (record->begun)
+            write_anew(record);
+        unlink(former);
+        free(former);
+    }
     mutex_unlock(&record->lock);
 }
 

@@ -34,6 +34,10 @@ struct record_holder {
     uint64_t claim; /* What it holds (claim.h), or 0. */
 };
 
+/* Finds the directory of this user's records, and creates it if necessary. Returns false if there is none that only
+ * this user can change. */
+bool record_directory(char *path, size_t cap);
+
 /* Reads the record that a killed pactfs left. An unusable one is logged and ignored. It never returns NULL: if there is
  * no directory to write to, it logs that and records nothing. */
 struct record *record_open(const char *servers, const char *mountpoint);
@@ -46,6 +50,8 @@ size_t record_previous_holders(const struct record *record, const struct record_
 
 /* Rewrites the file with this session and the current holders, unless the session is already recorded. */
 void record_begin(struct record *record, const struct client_identity *session);
+/* Files the record under these names from now on. A takeover can change both. */
+void record_move(struct record *record, const char *servers, const char *mountpoint);
 /* Any thread may call these. */
 void record_add(struct record *record, const struct record_holder *holder);
 void record_remove(struct record *record, uint64_t key);

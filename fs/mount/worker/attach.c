@@ -207,12 +207,17 @@ bool mount_is_dead(const char *mountpoint)
     return statfs(mountpoint, &statfs_of) && (errno == ENOTCONN || errno == ECONNABORTED);
 }
 
-bool mount_would_stack(const char *mountpoint)
+bool mount_is_served(const char *mountpoint)
 {
-    if (!getenv("PACTFS_UNIT") || mountinfo_top(mountpoint) != MOUNTED_PACTFS || mount_is_dead(mountpoint))
+    return mountinfo_top(mountpoint) == MOUNTED_PACTFS && !mount_is_dead(mountpoint);
+}
+
+bool mount_would_stack(const struct mount_options *options)
+{
+    if (!(options->takeover || getenv("PACTFS_UNIT")) || !mount_is_served(options->mountpoint))
         return false;
     log_at(LOG_ERR, "another pactfs serves %s; after pactctl init or join, the unit to restart is pactfs@mnt-pact",
-           mountpoint);
+           options->mountpoint);
     return true;
 }
 
@@ -244,11 +249,11 @@ static int mount_over_dead(struct fuse_session *session, const struct mount_opti
 
 struct fuse_session *mount_attach(const struct mount_options *options)
 {
-    struct fuse_session *session = mount_would_stack(options->mountpoint) ? NULL : attach_session(options, NULL);
+    struct fuse_session *session = mount_would_stack(options) ? NULL : attach_session(options, NULL);
     if (!session)
         return NULL;
     bool dead = mount_is_dead(options->mountpoint) ||
-                (geteuid() == 0 && mountinfo_top(options->mountpoint) == MOUNTED_PLACEHOLDER);
+                (geteuid() == 0 && !options->takeover && mountinfo_top(options->mountpoint) == MOUNTED_PLACEHOLDER);
     if (!(dead ? mount_over_dead(session, options) : mount_anew(session, options))) {
         options->handover->device = attach_device(options->mountpoint);
         return session;

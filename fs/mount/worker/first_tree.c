@@ -93,6 +93,8 @@ static int wait_for_tree(struct serving *serving, char *text, size_t text_len)
     const int code = wait_a_while(serving, text, text_len);
     if (code == ERR_OK || options->embedded)
         return code;
+    if (options->is_on_trial && code == ERR_ACCESS)
+        return error_say(code, text, text_len, "the key has no right to the mount's session");
     if (!options->in_use && !(serving->early && may_pass(options, code)))
         return code;
     log_line("%s; the mount at %s waits", text, options->mountpoint);

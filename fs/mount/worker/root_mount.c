@@ -8,6 +8,7 @@
 
 #include "fs/mount/base/kernel.h"
 #include "fs/mount/worker/start.h"
+#include "proto/os/mountinfo.h"
 
 /* Sets an option to a value, or sets a flag if value is NULL. */
 static bool set_option(int context, const char *name, const char *value)
@@ -77,17 +78,23 @@ static bool cover(int point, int mount)
     return !move_mount(mount, "", point, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH);
 }
 
-static int mount_by(const struct mount_options *options, bool (*attach)(int point, int mount))
+/* Closes `mount`, which may be -1. */
+static bool attach_at(const char *mountpoint, int mount, bool (*attach)(int point, int mount))
 {
-    int device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
-    int point = open(options->mountpoint, O_PATH | O_CLOEXEC);
-    int mount = device < 0 || point < 0 ? -1 : mount_nowhere(options, device);
-    bool attached = mount >= 0 && attach(point, mount);
-    if (mount >= 0)
-        close(mount);
+    if (mount < 0)
+        return false;
+    const int point = open(mountpoint, O_PATH | O_CLOEXEC);
+    const bool attached = point >= 0 && attach(point, mount);
+    close(mount);
     if (point >= 0)
         close(point);
-    if (attached || device < 0)
+    return attached;
+}
+
+static int mount_by(const struct mount_options *options, bool (*attach)(int point, int mount))
+{
+    const int device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+    if (device < 0 || attach_at(options->mountpoint, mount_nowhere(options, device), attach))
         return device;
     close(device);
     return -1;
@@ -101,4 +108,43 @@ int root_mount(const struct mount_options *options)
 int root_mount_instead(const struct mount_options *options)
 {
     return mount_by(options, replace_mount);
+}
+
+/* --- the placeholder --- */
+
+static bool has_placeholder(const char *mountpoint)
+{
+    struct mountinfo table;
+    bool found = false;
+    mountinfo_open(&table, 0);
+    while (!found && mountinfo_next(&table))
+        found = strcmp(table.point, mountpoint) == 0 && strcmp(table.source, MOUNT_PLACEHOLDER) == 0;
+    mountinfo_close(&table);
+    return found;
+}
+
+static bool replace_by_placeholder(const char *mountpoint)
+{
+    const int context = fsopen("tmpfs", FSOPEN_CLOEXEC);
+    int mount = -1;
+    if (context < 0)
+        return false;
+    if (set_option(context, "source", MOUNT_PLACEHOLDER) && set_option(context, "mode", "755") &&
+        set_option(context, "size", "4k") && set_option(context, "ro", NULL) &&
+        !fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+        mount = fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV);
+    close(context);
+    return attach_at(mountpoint, mount, replace_mount);
+}
+
+bool root_mount_placeholder(const char *mountpoint)
+{
+    if (has_placeholder(mountpoint))
+        return true;
+    if (mount_is_dead(mountpoint)) {
+        if (replace_by_placeholder(mountpoint))
+            return true;
+        umount2(mountpoint, MNT_DETACH);
+    }
+    return mount(MOUNT_PLACEHOLDER, mountpoint, "tmpfs", MS_RDONLY | MS_NOSUID | MS_NODEV, "mode=755,size=4k") == 0;
 }

@@ -268,6 +268,7 @@ static void consume_checkpoint(struct serving *serving)
     ghosts_import(mount->ghosts, serving->checkpoint);
     atomic_store(&mount->handover->has_checkpoint, false);
     drain_resume(mount);
+    record_move(mount->record, serving->options->name, mount->mountpoint);
 }
 
 static int start_loop(struct serving *serving, char *text, size_t text_len)
@@ -357,7 +358,8 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .backups = backups_new(),
         .owners = owners_new(options->handover),
         .fence = fence_new(options->lost, options->handover),
-        .record = record_open(options->name, options->mountpoint),
+        .record = options->former_name ? record_open(options->former_name, options->former_mountpoint)
+                                       : record_open(options->name, options->mountpoint),
         .memory = options->memory ? options->memory : DEFAULT_VIEW_BYTES,
         .writes_through = options->writes_through,
         .read_only = options->read_only,

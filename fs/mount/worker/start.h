@@ -57,6 +57,9 @@ struct mount_options {
     /* If the start fails, the previous program takes over again. mount_start then leaves the session and all else as a
      * kill would, and the caller ends the process with _exit. */
     bool is_on_trial;
+    bool takeover; /* -o takeover: the mount covers no living pactfs, and lies on a placeholder. */
+    /* `name` and `mountpoint` of the supervisor from which this worker takes over, or NULL. */
+    const char *former_name, *former_mountpoint;
     int device; /* The descriptor of /dev/fuse, which another process keeps. If it is -1, `attach` provides it. */
     /* Has that process run mount_attach, and returns the descriptor or -1. */
     int (*attach)(void);
@@ -77,10 +80,12 @@ static inline bool mount_outlasts_outage(const struct mount_options *options)
 /* Returns whether the daemon of the mount at this path has died. `stat` is no test of that, because the kernel may
  * answer from its cache. */
 bool mount_is_dead(const char *mountpoint);
-/* Returns true, after a message, if this process is a unit that would cover a living pactfs. */
-bool mount_would_stack(const char *mountpoint);
-/* Mounts without serving; the kernel's calls wait for a worker. A dead mount or a placeholder at that path is replaced.
- * Returns NULL on failure, after libfuse has printed why. */
+/* Returns whether a living pactfs is on top at this absolute path. */
+bool mount_is_served(const char *mountpoint);
+/* Returns true, after a message, if a unit or a mount with -o takeover would cover a living pactfs. */
+bool mount_would_stack(const struct mount_options *options);
+/* Mounts without serving; the kernel's calls wait for a worker. A dead mount at that path is replaced, and so is a
+ * placeholder without -o takeover. Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *mount_attach(const struct mount_options *options);
 /* Takes the place of mount_attach for a mount that another program has made, and whose descriptor is options->device.
  */

@@ -60,25 +60,6 @@ continue_reload
 check "a program that was installed meanwhile does not become the supervisor" grep 'only the worker is new' "$WORK/asker"
 
 echo "# kills"
-# The holder has a lock with a waiter, and half a file. It writes the rest when it gets a line.
-mkfifo "$WORK/go"
-occupy() {
-    rm -f "$A/file"
-    flock "$A/lock" perl -e 'open(F, ">", $ARGV[0]); syswrite(F, "a"); open(G, $ARGV[1]); <G>; exit !(syswrite(F, "b") && close(F))' \
-        "$A/file" "$WORK/go" &
-    holder=$!
-    exec 3>"$WORK/go"
-    flock "$A/lock" true &
-    waiter=$!
-    eventually has_waiters "$A" 1 || fail "nobody waits"
-}
-has_survived() { # lock | all
-    flock -n "$B/lock" true && return 1
-    echo >&3
-    exec 3>&-
-    wait "$waiter" || return
-    if [[ $1 == all ]]; then wait "$holder" && holds_text "$B/file" ab; else ! wait "$holder"; fi
-}
 for kill in {check,drain,start,exec}:{ASKER,CANDIDATE} {check,drain}:OLD; do
     victim=${kill#*:} kept=all
     [[ $victim != OLD && $kill != exec:CANDIDATE ]] || kept=lock # That is the worker which serves.
