@@ -264,6 +264,42 @@ static void a_restarted_leader_outlasts_a_failed_read_of_its_log(void **unused)
         expect_pass(fail_one_call_of_the_leader);
 }
 
+/* --- an uneven disk --- */
+
+/* The leader's syncs are slow and quick in turn, with a pause after each slow one. Returns whether the leader stays. */
+static bool leads_with_uneven_disk(struct cluster *cluster, uint64_t slow_ms, uint64_t pause_ms)
+{
+    enum { QUICK_MS = 5, TOTAL_SLOW_MS = 2 * LIMIT_DISK_WAIT_MS };
+    struct server *leader = cluster->servers[0];
+    for (unsigned i = 0; i < REPLICAS; i++)
+        if (replica_leads(cluster->servers[i]->replica))
+            leader = cluster->servers[i];
+    /* This sync makes the worker thread take over from the loop. */
+    server_slow_disk(leader, (uint64_t)SLOWER_MS / 2 * MS);
+    for (uint64_t turn = 0; turn < 2 * (uint64_t)TOTAL_SLOW_MS / slow_ms && replica_leads(leader->replica); turn++) {
+        const struct request request = new_file(1);
+        operator_propose(cluster, &request, turn % 2 == 1 ? slow_ms + pause_ms : SLOWER_MS);
+        server_slow_disk(leader, (turn % 2 == 0 ? slow_ms : QUICK_MS) * MS);
+    }
+    server_slow_disk(leader, 0);
+    return replica_leads(leader->replica);
+}
+
+static void overload_the_leaders_disk(struct cluster *cluster)
+{
+    start_ensemble(cluster);
+    if (cluster->outcome->failed)
+        return;
+    expect_that(cluster, leads_with_uneven_disk(cluster, 4000, 1500), "the leader outlasts separate stalls");
+    expect_that(cluster, !leads_with_uneven_disk(cluster, 500, 30), "the leader with an overloaded disk resigns");
+}
+
+static void quick_syncs_do_not_hide_an_overloaded_disk(void **unused)
+{
+    (void)unused;
+    expect_pass(overload_the_leaders_disk);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +309,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_session_outlasts_the_trials_of_servers),
         cmocka_unit_test(only_an_open_file_may_be_sent_to_a_new_worker),
         cmocka_unit_test(a_restarted_leader_outlasts_a_failed_read_of_its_log),
+        cmocka_unit_test(quick_syncs_do_not_hide_an_overloaded_disk),
     };
     traces = argc > 2;
     if (argc > 1)

@@ -10,9 +10,21 @@ enum {
     NS_PER_MS = 1000000,
     LOOP_MS = 25,      /* A longer sync would hold up a ping. */
     WORKER_TIMES = 20, /* Slow syncs come in spells, so the worker goes on for this multiple of their time. */
+    CALM_MS = 1000,    /* A disk that was quick for this time has recovered from a stall of any length. */
 };
 
 /* --- measuring --- */
+
+/* A quick sync between slow ones is no recovery, unless the disk has been quick for as long as it was slow. */
+static void note_overload(struct log_sync *sync)
+{
+    if (sync->took_ms >= SLOWER_MS) {
+        sync->overload_ms += sync->took_ms;
+        sync->recovers_ms = sync->ended_ms + number_min(sync->took_ms, CALM_MS);
+    } else if (sync->ended_ms >= sync->recovers_ms) {
+        sync->overload_ms = 0;
+    }
+}
 
 void log_sync_note(struct log_sync *sync, uint64_t took_ms)
 {
@@ -20,6 +32,7 @@ void log_sync_note(struct log_sync *sync, uint64_t took_ms)
     sync->took_ms = took_ms;
     sync->stall_ms = took_ms >= SLOWER_MS ? sync->stall_ms + took_ms : 0;
     sync->ended_ms = clock_ms();
+    note_overload(sync);
     if (sync->took_ms >= LOOP_MS)
         sync->by_worker_ms = number_max(sync->by_worker_ms, sync->ended_ms + WORKER_TIMES * sync->took_ms);
 }

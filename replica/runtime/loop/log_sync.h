@@ -29,6 +29,8 @@ struct log_sync { /* Zero-initialise. */
     uint64_t took_ms;      /* by the last sync */
     uint64_t before_ms;    /* by the sync before that */
     uint64_t stall_ms;     /* the sum of the last syncs, back to one that took less than SLOWER_MS */
+    uint64_t overload_ms;  /* the sum of the slow syncs since the disk last recovered */
+    uint64_t recovers_ms;  /* From then on, a quick sync counts as a recovery. */
     uint64_t ended_ms;     /* of the last sync */
     uint64_t by_worker_ms; /* Until then the worker syncs, although the last sync was fast. */
 };

@@ -27,11 +27,13 @@ static double delay_at(const struct replica *replica, uint64_t now_ms)
                       now_ms);
 }
 
-/* Sooner or later the loop itself must wait for a slow disk, such as for a snapshot, so a stall may not last. */
+/* Sooner or later the loop itself must wait for a slow disk, such as for a snapshot, so a stall may not last. Each slow
+ * sync of a leader delays all writes, so a leader also counts slow syncs that alternate with quick ones. */
 static bool tolerates_stall(const struct replica *replica)
 {
     const struct log_sync *sync = &replica->log_sync;
-    return replica->progress.loop_delay_ms < SLOWER_MS && sync->stall_ms + log_sync_age_ms(sync) < LIMIT_DISK_WAIT_MS;
+    const uint64_t past_ms = replica->serving && !replica_leads(replica) ? sync->stall_ms : sync->overload_ms;
+    return replica->progress.loop_delay_ms < SLOWER_MS && past_ms + log_sync_age_ms(sync) < LIMIT_DISK_WAIT_MS;
 }
 
 uint32_t progress_delay_ms(const struct replica *replica)
