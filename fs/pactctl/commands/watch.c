@@ -1,6 +1,5 @@
-/* watch: a line for each change. The tree may be further on than the change that is being told, so paths come from a
- * mirror of the names that moves with the changes. A view also gets and loses names without a change, and the mirror is
- * then made anew before the next step. */
+/* watch: prints a line for each change, or runs a command. */
+#include <getopt.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,14 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define uthash_fatal(message) abort() /* no memory */
-#include <getopt.h>
-#include <uthash.h>
-
 #include "fs/client/text/escape.h"
 #include "fs/job/runner.h"
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/commands/watch_gap.h"
+#include "fs/pactctl/commands/watch_mirror.h"
 #include "fs/pactctl/commands/watch_reshape.h"
 #include "fs/pactctl/commands/watch_route.h"
 #include "fs/pactctl/commands/watch_run.h"
@@ -32,12 +28,6 @@
 #include "replica/state/apply/long_name.h"
 #include "replica/view/view_read.h"
 
-struct entry_name {
-    uint64_t id, parent;
-    char *name;
-    UT_hash_handle hh;
-};
-
 struct watch {
     struct tool *tool;
     const char *path;
@@ -49,124 +39,20 @@ struct watch {
     uint64_t czxid;      /* of that znode, which keeps it under a new id */
     char *reshaped_path; /* where the znode must be found again, or NULL; owned */
     pthread_t main_thread;
-    struct entry_name *mirror;
-    bool is_outdated;      /* The view has directories that the mirror lacks. */
+    struct watch_mirror mirror;
     uint64_t names_before; /* in the tree, before the present step */
     uint64_t swept_names;  /* in the view, after the last sweep */
     struct watch_run *run; /* what runs a command for changes; NULL: they are printed */
 };
 
-/* --- the mirror --- */
-
-static struct entry_name *lookup(struct watch *watch, uint64_t id)
-{
-    struct entry_name *entry;
-    HASH_FIND(hh, watch->mirror, &id, sizeof id, entry);
-    return entry;
-}
-
-static void entry_put(struct watch *watch, uint64_t id, uint64_t parent, const char *name)
-{
-    struct entry_name *entry = lookup(watch, id);
-    if (entry == NULL) {
-        entry = mem_new(sizeof *entry);
-        entry->id = id;
-        HASH_ADD(hh, watch->mirror, id, sizeof entry->id, entry);
-    }
-    free(entry->name);
-    entry->parent = parent;
-    entry->name = mem_text(name);
-}
-
-static void forget_node(struct watch *watch, uint64_t id)
-{
-    struct entry_name *entry = lookup(watch, id);
-    if (entry == NULL)
-        return;
-    HASH_DEL(watch->mirror, entry);
-    free(entry->name);
-    free(entry);
-}
-
-static void mirror_node(struct watch *watch, const struct node *node)
-{
-    const struct bytes full = short_name_expand(node_name(node), node_long_name(node));
-    char *name = mem_copy(full.at, full.len);
-    entry_put(watch, node_own_id(node), node_parent_id(node), name);
-    free(name);
-}
-
-static void clear_mirror(struct watch *watch)
-{
-    while (watch->mirror != NULL)
-        forget_node(watch, watch->mirror->id);
-}
-
-static void mirror_tree(struct watch *watch, const struct state *state)
-{
-    uint64_t cursor = 0;
-    clear_mirror(watch);
-    for (const struct node *node; (node = state_each_node(state, &cursor)) != NULL;)
-        mirror_node(watch, node);
-    watch->is_outdated = false;
-}
-
-/* A directory outside the watched part comes into the view together with the change that names it. */
-static struct entry_name *find_above(struct watch *watch, uint64_t id)
-{
-    if (lookup(watch, id) == NULL) {
-        const struct node *node = state_node(client_lock(watch->tool->client), id);
-        if (node != NULL)
-            mirror_node(watch, node);
-        client_unlock(watch->tool->client);
-    }
-    return lookup(watch, id);
-}
-
-/* The caller frees it. */
-static char *mirror_path(struct watch *watch, uint64_t parent, const char *name)
-{
-    struct path path = {0};
-    while (parent != 0) {
-        path_prepend(&path, name);
-        struct entry_name *above = find_above(watch, parent);
-        name = above == NULL ? "?" : above->name;
-        parent = above == NULL ? 0 : above->parent;
-    }
-    return path_take(&path);
-}
-
-/* Returns the full form of a name, which the caller frees. The mirror still has that of a znode which is gone. */
-static char *full_name_of(struct watch *watch, uint64_t id, const char *name)
-{
-    const struct bytes kept = bytes_of_text(name);
-    if (!short_name_has_form(kept))
-        return mem_text(name);
-    const struct entry_name *entry = lookup(watch, id);
-    const struct node *node = state_node(client_lock(watch->tool->client), id);
-    struct bytes full = entry != NULL ? short_name_expand(kept, bytes_of_text(entry->name)) : kept;
-    if (full.len == kept.len && node != NULL)
-        full = short_name_expand(kept, node_long_name(node));
-    char *copy = mem_copy(full.at, full.len);
-    client_unlock(watch->tool->client);
-    return copy;
-}
+/* --- telling --- */
 
 /* The watched znode itself, its children, or with -r all below. */
 static bool is_watched(struct watch *watch, uint64_t id, uint64_t parent)
 {
-    if (id == watch->top || parent == watch->top)
-        return true;
-    while (watch->deep && parent != 0) {
-        struct entry_name *above = find_above(watch, parent);
-        if (parent == watch->top)
-            return true;
-        parent = above == NULL ? 0 : above->parent;
-    }
-    return false;
+    return id == watch->top || parent == watch->top ||
+           (watch->deep && mirror_is_within(&watch->mirror, parent, watch->top));
 }
-
-/* --- telling --- */
 
 static void print_event(struct watch *watch, uint64_t zxid, const char *event, const char *path, const char *to)
 {
@@ -190,9 +76,9 @@ static void print_event(struct watch *watch, uint64_t zxid, const char *event, c
 static void tell_rename(struct watch *watch, uint64_t zxid, const struct change *change, const char *path)
 {
     bool left = is_watched(watch, change->id, change->parent);
-    entry_put(watch, change->id, change->to_parent, change->to_name);
+    mirror_put(&watch->mirror, change->id, change->to_parent, change->to_name);
     bool came = is_watched(watch, change->id, change->to_parent);
-    char *to = mirror_path(watch, change->to_parent, change->to_name);
+    char *to = mirror_path(&watch->mirror, change->to_parent, change->to_name);
     if (left || came)
         print_event(watch, zxid, "renamed", path, to);
     free(to);
@@ -210,13 +96,13 @@ static void tell_other(struct watch *watch, uint64_t zxid, const struct change *
 {
     bool watched = !change->reshaped && is_watched(watch, change->id, change->parent);
     if (change->kind == CHANGE_CREATE)
-        entry_put(watch, change->id, change->parent, change->name);
+        mirror_put(&watch->mirror, change->id, change->parent, change->name);
     if (change->kind == CHANGE_DELETE && change->id == watch->top && watch->run != NULL)
         watch_run_interrupt(watch->run); /* A replacement should cause only one run. */
     if (watched)
         print_event(watch, zxid, event_of(change->kind), path, NULL);
     if (change->kind == CHANGE_DELETE)
-        forget_node(watch, change->id);
+        mirror_forget(&watch->mirror, change->id);
     if (change->kind == CHANGE_DELETE && change->id == watch->top && !change->linked) {
         watch->top = 0;
         if (watch->run == NULL)
@@ -231,9 +117,10 @@ static void tell_change(struct watch *watch, uint64_t zxid, const struct change 
         change->kind == CHANGE_CLOSE_WRITE || change->unborn)
         return;
     struct change shown = *change;
-    shown.name = full_name_of(watch, change->id, change->name);
-    shown.to_name = change->kind == CHANGE_RENAME ? full_name_of(watch, change->id, change->to_name) : NULL;
-    char *path = mirror_path(watch, change->parent, shown.name);
+    shown.name = mirror_full_name(&watch->mirror, change->id, change->name);
+    shown.to_name =
+        change->kind == CHANGE_RENAME ? mirror_full_name(&watch->mirror, change->id, change->to_name) : NULL;
+    char *path = mirror_path(&watch->mirror, change->parent, shown.name);
     if (change->kind == CHANGE_RENAME)
         tell_rename(watch, zxid, &shown, path);
     else
@@ -252,7 +139,7 @@ static void lose_reshaped(struct watch *watch, const struct change *change)
         watch_run_interrupt(watch->run);
         return;
     }
-    watch->reshaped_path = mirror_path(watch, change->parent, change->name);
+    watch->reshaped_path = mirror_path(&watch->mirror, change->parent, change->name);
     pthread_kill(watch->main_thread, SIGTERM); /* NOLINT(bugprone-bad-signal-to-kill-thread,cert-pos44-c) */
 }
 
@@ -307,7 +194,7 @@ static void on_resync(void *arg, const struct state *before)
     }
     tell_changes(watch, state_zxid(before), &changes);
     changes_free(&changes);
-    watch->is_outdated = true;
+    watch->mirror.is_outdated = true;
     if (has_more && !is_known)
         fail("%s: names have come and gone during a reconnect; these changes cannot be reported", watch->path);
 }
@@ -344,8 +231,8 @@ static void before_step(void *arg)
         return;
     pthread_mutex_lock(&watch->mutex);
     const struct state *state = client_lock(watch->tool->client);
-    if (watch->is_outdated)
-        mirror_tree(watch, state);
+    if (watch->mirror.is_outdated)
+        mirror_tree(&watch->mirror, state);
     watch->names_before = state_names_here(state);
     client_unlock(watch->tool->client);
     pthread_mutex_unlock(&watch->mutex);
@@ -356,7 +243,7 @@ static void after_step(void *arg, const struct changes *changes)
     struct watch *watch = arg;
     if (changes != NULL || watched_top(watch) == 0)
         return;
-    watch->is_outdated |= state_names_here(client_lock(watch->tool->client)) != watch->names_before;
+    watch->mirror.is_outdated |= state_names_here(client_lock(watch->tool->client)) != watch->names_before;
     client_unlock(watch->tool->client);
 }
 
@@ -416,7 +303,7 @@ static bool begin_watch(struct watch *watch)
         watch->czxid = stat.czxid;
         watch->from = state_zxid(state);
         watch->begun = true;
-        mirror_tree(watch, state);
+        mirror_tree(&watch->mirror, state);
     }
     client_unlock(watch->tool->client);
     return top != NULL;
@@ -598,7 +485,7 @@ static int run_for_changes(struct watch *watch, struct watch_route *route, bool 
 
 static void free_watch(struct watch *watch)
 {
-    clear_mirror(watch);
+    mirror_clear(&watch->mirror);
     free(watch->reshaped_path);
     pthread_mutex_destroy(&watch->mutex);
 }
@@ -643,7 +530,7 @@ int command_watch(struct tool *tool, int count, char **words)
 {
     static const struct option options[] = {{"settle", required_argument, NULL, 's'}, {0}};
     char **command = cut_command(&count, words);
-    struct watch watch = {.tool = tool, .main_thread = pthread_self()};
+    struct watch watch = {.tool = tool, .mirror = {.tool = tool}, .main_thread = pthread_self()};
     struct settling settling = {0};
     for (int c; (c = option_next(count, words, "+r", options)) != -1; watch.deep |= c == 'r')
         if (c != 'r' && (c != 's' || !parse_settling(optarg, &settling)))
