@@ -1,7 +1,7 @@
 #!/bin/bash
 # The Java, C, Python and Node clients meet the same faults with Debian's ZooKeeper and with pactd. With pactd, the clients may
 # have no more disconnects, expired sessions, failed calls or late events. The test prints the table of docs/from-zookeeper.md.
-# In a partition, a stall of 30 s and a stop during a stall, only the expired sessions are compared.
+# A long stall is judged without the disconnects, and a partition only by the expired sessions.
 # SCENES=REGEX chooses scenes of scenes/play.py. BESIDE=DIR adds a column for the pactd in that directory.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -36,7 +36,9 @@ while read -ra theirs <&3 && read -ra ours <&4; do
     echo "# | $scene |$(cell theirs $row)$(cell ours $row)$(cell beside $row)"
     for i in "${!harms[@]}"; do
         # Where one member's clients must move, the other counts depend on how many clients happened to choose that member.
-        [[ $scene != *@(30 s|a stop|cut off)* || ${harms[i]} == 'expired sessions' ]] || continue
+        [[ $scene != *'cut off'* || ${harms[i]} == 'expired sessions' ]] || continue
+        # After 10 s of a stall, pactd sends its clients away by design.
+        [[ $scene != *@(30 s|a stop)* || ${harms[i]} != disconnects ]] || continue
         timed check "$scene: no more ${harms[i]} than with ZooKeeper" test "${ours[i]}" -le "${theirs[i]}"
     done
 done 3<"$WORK/theirs" 4<"$WORK/ours"
