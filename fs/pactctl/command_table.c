@@ -130,13 +130,14 @@ const struct command commands[] = {
      "--at WHEN      export the state after a zxid, or at a time such as -10m or 2026-12-24T18:00\n"
      "--from BACKUP  read the directory from a backup instead of from the replicas",
      GROUP_TREES, "/app app.tar"},
-    {"import", command_import, "fnl:a:", "[-f] [-n] [-l DIR] [-a FILE] SOURCE [PATH]",
+    {"import", command_import, "fnl:a:", "[-f] [--delete] [-n] [-l DIR] [-a FILE] SOURCE [PATH]",
      "Copy znodes from SOURCE. SOURCE is a tar archive (- for standard input), the\n"
-     "dataDir of a stopped ZooKeeper, or HOST:PORT of a running one.\n"
-     "-f       replace existing znodes\n"
-     "-n       change nothing; report what SOURCE contains, and all that would not work\n"
-     "-l DIR   read ZooKeeper's transaction logs from DIR, its dataLogDir\n"
-     "-a FILE  authenticate to ZooKeeper with the first line of FILE",
+     "dataDir of a stopped ZooKeeper, or HOST:PORT[/CHROOT] of a running one.\n"
+     "-f        replace existing znodes\n"
+     "--delete  also delete the znodes below PATH that the ZooKeeper lacks\n"
+     "-n        change nothing; report what SOURCE contains, and all that would not work\n"
+     "-l DIR    read ZooKeeper's transaction logs from DIR, its dataLogDir\n"
+     "-a FILE   authenticate to ZooKeeper with the first line of FILE",
      GROUP_TREES, "app.tar /copy"},
     {"backup", command_backup, "", "[--check | --stale] FILE | --retain COUNT [--metrics FILE] DIR",
      "Write the whole state to FILE, for use with restore or pactd --restore.\n"

@@ -74,6 +74,7 @@ enum {
     STATE_VERSION_END_SESSION = 16,    /* CREDENTIAL_END_SESSION */
     STATE_VERSION_SEEN_READERS = 16,   /* CREDENTIAL_SEEN without a session */
     STATE_VERSION_SESSION_IDS = 17,    /* op_create_session.least_id */
+    STATE_VERSION_RESTORED_MODES = 17, /* op_restore.replace changes the mode together with the ACL list */
 };
 
 struct state;

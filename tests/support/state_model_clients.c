@@ -229,7 +229,11 @@ static int replace(struct model *model, struct model_node *node, const struct op
                            {.kind = EDIT_PUT, .data = op->create.data}};
     struct op_write write = {
         .at = {node->s.id, {"", 0}}, .version = -1, .edits = edits, .count = op->create.data.len > 0 ? 2 : 1};
-    return model_write(model, &write, result);
+    const bool was_open = acl_of_everybody(node->acl) & ACL_READ, is_open = acl_of_everybody(op->create.acl) & ACL_READ;
+    const int code = model_write(model, &write, result);
+    if (code == ERR_OK && model->version >= 17 && node->s.any_kind && was_open != is_open)
+        node->s.mode = (node->s.mode & 07770) | (op->create.mode & (node->s.kind == KIND_DIRECTORY ? 7 : 6));
+    return code;
 }
 
 static int make_anew(struct model *model, const struct op_restore *op, struct result *result)

@@ -9,6 +9,7 @@
 
 #include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/archive/import_check.h"
+#include "fs/pactctl/archive/import_surplus.h"
 #include "fs/pactctl/archive/import_tar.h"
 #include "fs/pactctl/archive/import_trial.h"
 #include "fs/pactctl/tool/ask.h"
@@ -25,12 +26,17 @@ enum {
     AROUND_BYTES = 256 /* The allowance for an encoded request without its path, data and ACL. */
 };
 
+/* What happens to the znodes that the destination has already. */
+enum existing { EXISTING_REFUSED, EXISTING_REPLACED, EXISTING_REPLACED_OR_DELETED };
+
 struct import {
     struct tool *tool;
     const char *source, *log_directory, *auth_file;
     const char *below; /* The destination: "" or "/a/b". */
     char auth[1024];
-    bool is_live, replace, only_look;
+    bool is_live, only_look;
+    enum existing existing;
+    struct surplus surplus;
     struct zk_tree tree;
     struct zk_files files;
     struct import_check check;
@@ -47,6 +53,11 @@ struct batch {
 static int fail_at(const struct import *import, const struct zk_znode *znode, const char *wrong)
 {
     return fail("%s%s: %s", import->below, znode->path_len == 0 ? "/" : znode->path, wrong);
+}
+
+static const char *destination_of(const struct import *import)
+{
+    return *import->below == '\0' ? "/" : import->below;
 }
 
 /* --- reading --- */
@@ -148,7 +159,7 @@ static int send_changes(struct import *import, bool is_first)
     while (code == EXIT_DONE && (znode = zk_tree_next(&import->tree, znode)) != NULL) {
         progress_show(&progress, import->sent, 0);
         if ((znode->fate == ZK_NEW || znode->fate == ZK_CHANGED) && !zk_is_left_out(znode))
-            code = batch_add(import, batch, znode, import->replace || !is_first);
+            code = batch_add(import, batch, znode, import->existing != EXISTING_REFUSED || !is_first);
     }
     progress_end(&progress);
     if (code == EXIT_DONE)
@@ -158,12 +169,48 @@ static int send_changes(struct import *import, bool is_first)
     return code;
 }
 
+static struct request deletion_of(const char *path)
+{
+    return (struct request){.kind = OP_DELETE, .delete = {.at = where_of(path), .version = NO_VERSION_CHECK}};
+}
+
+/* Deletes the surplus, children first. A znode with a lifetime can end meanwhile, which fails the whole transaction.
+ * The deletions before that znode are then sent without it. */
+static int delete_surplus(struct import *import)
+{
+    struct request *ops = mem_array(LIMIT_MULTI_OPS, sizeof *ops);
+    const struct surplus_znode *list = import->surplus.list;
+    size_t left = import->surplus.count, most = LIMIT_MULTI_OPS;
+    int code = EXIT_DONE;
+    while (left > 0 && code == EXIT_DONE) {
+        struct result result;
+        size_t count = 0;
+        for (size_t bytes = 0; count < left && count < most && bytes < LIMIT_REQUEST_BYTES / 2; count++) {
+            ops[count] = deletion_of(list[left - 1 - count].path);
+            bytes += ops[count].delete.at.path.len + AROUND_BYTES;
+        }
+        client_call(import->tool->client, &(struct request){.kind = OP_MULTI, .multi = {ops, count}}, &result);
+        const size_t failed = result.failed < count ? result.failed : 0;
+        most = LIMIT_MULTI_OPS;
+        if (result.code == ERR_OK)
+            left -= count;
+        else if (result.code != ERR_NO_NODE)
+            code = fail("%s: %s; %zu znodes were deleted before this error", list[left - 1 - failed].path,
+                        error_text(result.code), import->surplus.count - left);
+        else if (failed == 0)
+            left--;
+        else
+            most = failed;
+    }
+    free(ops);
+    return code;
+}
+
 static int delete_one(struct import *import, const struct zk_znode *znode)
 {
     struct result result;
     char *path = mem_format("%s%s", import->below, znode->path);
-    const struct request request = {.kind = OP_DELETE,
-                                    .delete = {.at = {ROOT_ID, bytes_of_text(path + 1)}, .version = NO_VERSION_CHECK}};
+    const struct request request = deletion_of(path);
     tool_submit(import->tool, &request, &result);
     free(path);
     import->deleted += result.code == ERR_OK;
@@ -193,11 +240,17 @@ static int send_deletions(struct import *import)
 static int check_elsewhere(const struct import *import)
 {
     struct node_stat made;
-    const struct jute_bytes path = {import->below, (int32_t)strlen(import->below)};
-    const struct zk_znode *found = path.len == 0 ? NULL : zk_tree_find(&import->tree, path);
-    if (found == NULL || found->fate != ZK_NEW || ask_stat(import->tool, where_of(import->below), &made) != ERR_OK ||
-        made.czxid != (uint64_t)found->czxid)
+    const char *chroot = zk_chroot_of(import->source);
+    if (!bytes_begin_with(bytes_of_text(import->below), chroot))
         return EXIT_DONE;
+    const char *path = import->below + strlen(chroot);
+    const struct zk_znode *found = zk_tree_find(&import->tree, (struct jute_bytes){path, (int32_t)strlen(path)});
+    if (found == NULL || found->fate == ZK_SAME ||
+        ask_stat(import->tool, where_of(destination_of(import)), &made) != ERR_OK ||
+        made.czxid != (uint64_t)found->czxid || made.mzxid != (uint64_t)found->mzxid)
+        return EXIT_DONE;
+    if (found->fate != ZK_NEW)
+        return fail("%s belongs to the ensemble that it is copied to", import->source);
     return fail("%s belongs to the ensemble that it is copied to: remove %s", import->source, import->below);
 }
 
@@ -229,17 +282,29 @@ static int import_follow(struct import *import)
 
 /* --- the command --- */
 
+static int play_deletions(const struct surplus *surplus, struct trial *trial)
+{
+    int code = ERR_OK;
+    for (size_t i = surplus->count; i-- > 0 && code == ERR_OK;) {
+        const struct request request = deletion_of(surplus->list[i].path);
+        uint64_t id;
+        if (trial_find(trial, request.delete.at, &id) != ERR_NO_NODE)
+            code = trial_take(trial, surplus->list[i].path, &request);
+    }
+    return code;
+}
+
 /* Plays the requests of the first pass in the trial. import_check_tree has verified that each of them can be built. */
 static int play_znodes(void *arg, struct trial *trial)
 {
     const struct import *import = arg;
     const struct zk_znode *znode = NULL;
-    int code = ERR_OK;
+    int code = import->existing == EXISTING_REPLACED_OR_DELETED ? play_deletions(&import->surplus, trial) : ERR_OK;
     while (code == ERR_OK && (znode = zk_tree_next(&import->tree, znode)) != NULL) {
         struct request request;
         char *path;
         if (znode->fate == ZK_GONE || zk_is_left_out(znode) ||
-            zk_restore_below(znode, import->below, import->replace, &path, &request) != NULL)
+            zk_restore_below(znode, import->below, import->existing != EXISTING_REFUSED, &path, &request) != NULL)
             continue;
         code = trial_take(trial, *path != '\0' ? path : "/", &request);
         zk_restore_free(&request);
@@ -248,9 +313,11 @@ static int play_znodes(void *arg, struct trial *trial)
     return code;
 }
 
-static bool has_top_name(const void *arg, const char *name)
+static bool touches_top_name(const void *arg, const char *name)
 {
     const struct import *import = arg;
+    if (import->existing == EXISTING_REPLACED_OR_DELETED)
+        return true;
     char *path = mem_format("/%s", name), room[LIMIT_NAME_BYTES];
     const struct zk_znode *znode = zk_tree_find(&import->tree, (struct jute_bytes){path, (int32_t)strlen(path)});
     free(path);
@@ -265,10 +332,10 @@ static bool has_top_name(const void *arg, const char *name)
  * replaced. */
 static int check_place(struct import *import)
 {
-    struct trial_plan plan = {.path = *import->below == '\0' ? "/" : import->below, .play = play_znodes, .arg = import};
+    struct trial_plan plan = {.path = destination_of(import), .play = play_znodes, .arg = import};
     struct import_copy copy = {0};
-    int code = trial_look(import->tool, &plan, has_top_name);
-    if (code == EXIT_DONE && plan.names.count > 0 && !import->replace)
+    int code = trial_look(import->tool, &plan, touches_top_name);
+    if (code == EXIT_DONE && plan.names.count > 0 && import->existing == EXISTING_REFUSED)
         code = fail("%s/%s: it is here already; -f replaces znodes that a ZooKeeper client or an import created",
                     import->below, *plan.names.list);
     if (code == EXIT_DONE)
@@ -304,6 +371,8 @@ static void print_summary(const struct import *import)
         printf("%" PRIu64 " znodes, %" PRIu64 " ephemerals left out, last transaction 0x%" PRIx64
                "; a new ensemble: pactd --first-epoch %" PRIu64 "\n",
                check->znodes, check->left_out, (uint64_t)import->tree.zxid, epoch_needed(import));
+        if (import->existing == EXISTING_REPLACED_OR_DELETED && !import->only_look)
+            printf("%zu znodes were deleted\n", import->surplus.count);
         return;
     }
     json_t *object = json_pack("{s:I,s:I,s:I,s:I}", "znodes", (json_int_t)check->znodes, "ephemerals_left_out",
@@ -313,18 +382,38 @@ static void print_summary(const struct import *import)
         json_object_set_new(object, "errors", json_integer((json_int_t)check->errors));
         json_object_set_new(object, "warnings", json_integer((json_int_t)check->warnings));
     }
+    if (import->surplus.count > 0)
+        json_object_set_new(object, "surplus", json_integer((json_int_t)import->surplus.count));
     json_print(object);
+}
+
+/* Says what the import leaves behind or destroys, and whether the destination can take the import. */
+static int inspect_destination(struct import *import)
+{
+    import->surplus =
+        (struct surplus){.source = &import->tree, .below = import->below, .knows_lifetimes = !import->is_live};
+    int code = connect_without_tree(import->tool, FOR_WRITES, NULL);
+    if (code == EXIT_DONE && import->existing != EXISTING_REFUSED)
+        code = surplus_find(import->tool, &import->surplus);
+    if (code == EXIT_DONE && (import->existing == EXISTING_REPLACED || import->only_look))
+        surplus_report(&import->surplus, import->only_look);
+    if (code == EXIT_DONE)
+        code = check_place(import);
+    if (code == EXIT_DONE && import->existing == EXISTING_REPLACED_OR_DELETED)
+        surplus_warn_of_losses(import->tool, &import->surplus);
+    return code;
 }
 
 static int import_send(struct import *import)
 {
-    int code = connect_without_tree(import->tool, FOR_WRITES, NULL);
-    if (code == EXIT_DONE)
-        code = check_place(import);
+    int code = inspect_destination(import);
     if (code != EXIT_DONE)
         return code;
     warn_of_epoch(import);
-    code = send_changes(import, true);
+    if (import->existing == EXISTING_REPLACED_OR_DELETED)
+        code = delete_surplus(import);
+    if (code == EXIT_DONE)
+        code = send_changes(import, true);
     return code == EXIT_DONE && import->is_live ? import_follow(import) : code;
 }
 
@@ -341,6 +430,8 @@ static int import_run(struct import *import)
         fail("%" PRIu64 " of the znodes cannot be imported; nothing was changed", import->check.errors);
     else if (!import->only_look)
         code = import_send(import);
+    else if (import->existing == EXISTING_REPLACED_OR_DELETED)
+        code = inspect_destination(import);
     if (code == EXIT_DONE || import->only_look)
         print_summary(import);
     return code;
@@ -350,7 +441,7 @@ static int import_run(struct import *import)
 static bool is_server(const char *source)
 {
     struct stat stat_of;
-    return stat(source, &stat_of) != 0 && strchr(source, ':') != NULL && strchr(source, '/') == NULL;
+    return stat(source, &stat_of) != 0 && source[strcspn(source, ":/")] == ':';
 }
 
 /* "/a/" → "/a", and "/" → "". */
@@ -363,11 +454,15 @@ static const char *without_end(char *path)
 
 int command_import(struct tool *tool, int count, char **words)
 {
+    static const struct option options[] = {{"delete", no_argument, NULL, 'd'}, {0}};
     struct import import = {.tool = tool, .below = ""};
-    for (int c; (c = option_next(count, words, "+fnl:a:", NULL)) != -1;) {
+    for (int c; (c = option_next(count, words, "+fnl:a:", options)) != -1;) {
         if (c == '?')
             return usage_if(option_refusal(words[0]));
-        import.replace |= c == 'f';
+        if (c == 'f' && import.existing == EXISTING_REFUSED)
+            import.existing = EXISTING_REPLACED;
+        if (c == 'd')
+            import.existing = EXISTING_REPLACED_OR_DELETED;
         import.only_look |= c == 'n';
         if (c == 'l')
             import.log_directory = optarg;
@@ -379,6 +474,8 @@ int command_import(struct tool *tool, int count, char **words)
             "import takes SOURCE [PATH]; SOURCE is a tar archive, or a ZooKeeper's data directory or HOST:PORT");
     import.source = words[optind];
     import.is_live = is_server(import.source);
+    if (import.is_live) /* With this default, the clients keep their chroot. */
+        import.below = zk_chroot_of(without_end(words[optind]));
     if (optind + 1 < count)
         import.below = without_end(words[optind + 1]);
     if (import.below[0] != '\0' && (import.below[0] != '/' || check_path(import.below) != EXIT_DONE))
@@ -386,9 +483,13 @@ int command_import(struct tool *tool, int count, char **words)
     const bool is_tar = import.auth_file == NULL && import_is_tar(import.source);
     if (import.log_directory != NULL && (is_tar || import.is_live))
         return usage("-l needs a ZooKeeper's data directory or snapshot as SOURCE");
+    if (is_tar && import.existing == EXISTING_REPLACED_OR_DELETED)
+        return usage("--delete needs a ZooKeeper as SOURCE; -f replaces each name of an archive with all below it");
     if (is_tar)
-        return import_tar(tool, &(struct tar_import){import.source, import.below, import.replace, import.only_look});
+        return import_tar(tool, &(struct tar_import){import.source, import.below, import.existing == EXISTING_REPLACED,
+                                                     import.only_look});
     const int code = import_run(&import);
+    surplus_free(&import.surplus);
     zk_tree_free(&import.tree);
     zk_files_free(&import.files);
     return code;

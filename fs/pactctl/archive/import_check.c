@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "fs/pactctl/zookeeper/zk_live.h"
 #include "fs/pactctl/zookeeper/zk_restore.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
@@ -112,6 +113,7 @@ static void check_znode(struct import_check *check, const struct zk_znode *znode
 int import_check_tree(struct import_check *check, const struct zk_tree *tree)
 {
     const uint64_t earlier = check->warnings;
+    bool is_kept_out = false;
     check->znodes = check->left_out = check->errors = 0;
     for (const struct zk_znode *znode = NULL; (znode = zk_tree_next(tree, znode)) != NULL;) {
         if (znode->fate == ZK_GONE)
@@ -120,8 +122,11 @@ int import_check_tree(struct import_check *check, const struct zk_tree *tree)
             check_znode(check, znode);
         else if (znode->fate == ZK_NEW)
             check_quota(check, znode);
+        is_kept_out |= znode->refusal != NULL && !zk_is_left_out(znode);
         check->left_out += zk_znode_is_ephemeral(znode);
     }
+    if (is_kept_out)
+        fail("use -a with a user that has the read and admin permissions, such as super; " ZK_WITHOUT_SASL);
     if (!check->lists_all && check->warnings > WARNINGS_SHOWN && check->warnings > earlier)
         fail("warning: %" PRIu64 " more warnings are not shown; import -n lists them all",
              check->warnings - WARNINGS_SHOWN);

@@ -18,6 +18,7 @@ struct question {
 
 struct pass {
     struct zk_connection *connection;
+    const char *chroot;
     struct zk_tree *tree;
     struct zk_znode **found; /* The queue of znodes to visit. */
     size_t found_count, found_capacity, looked_at;
@@ -27,18 +28,24 @@ struct pass {
     size_t text_len;
 };
 
+static const char *path_after_chroot(const struct pass *pass, const struct zk_znode *znode)
+{
+    return *pass->chroot == '\0' && znode->path_len == 0 ? "/" : znode->path;
+}
+
 static bool pass_fail(const struct pass *pass, const struct zk_znode *znode, const char *wrong)
 {
-    snprintf(pass->text, pass->text_len, "%s: %s", znode == NULL || znode->path_len == 0 ? "/" : znode->path, wrong);
+    snprintf(pass->text, pass->text_len, "%s%s: %s", pass->chroot, path_after_chroot(pass, znode), wrong);
     return false;
 }
 
 static bool question_ask(struct pass *pass, int32_t op, struct zk_znode *znode)
 {
-    const struct jute_bytes path = {znode->path_len == 0 ? "/" : znode->path,
-                                    znode->path_len == 0 ? 1 : (int32_t)znode->path_len};
+    char *path = mem_format("%s%s", pass->chroot, path_after_chroot(pass, znode));
     pass->questions[(pass->first + pass->count++) % IN_FLIGHT] = (struct question){op, znode};
-    return zk_connection_ask(pass->connection, op, path) || pass_fail(pass, znode, "the connection is lost");
+    const bool is_sent = zk_connection_ask(pass->connection, op, (struct jute_bytes){path, (int32_t)strlen(path)});
+    free(path);
+    return is_sent || pass_fail(pass, znode, "the connection is lost");
 }
 
 static void znode_queue(struct pass *pass, struct zk_znode *znode)
@@ -81,6 +88,7 @@ static bool find_children(struct pass *pass, struct zk_znode *znode, struct jute
         free(text);
         if (child == NULL)
             return pass_fail(pass, znode, "the server lists a child with an invalid name");
+        child->is_below_chroot = *pass->chroot != '\0';
         if ((size_t)path.len > LIMIT_CLIENT_PATH_BYTES)
             continue; /* The import refuses such a path, and a request for it might not fit the buffer. */
         znode_queue(pass, child);
@@ -93,8 +101,8 @@ static bool take_children(struct pass *pass, struct zk_znode *znode, const struc
     const bool is_new = znode->fate == ZK_NEW, changed = take_stat(pass->tree, znode, &reply->stat);
     if (!is_new)
         znode->fate = changed ? ZK_CHANGED : ZK_SAME;
-    if (znode->owner != 0)
-        return true; /* Ephemerals are not imported. */
+    if (znode->owner != 0) /* Ephemerals are not imported. */
+        return znode->parent != NULL || pass_fail(pass, znode, "the chroot is an ephemeral znode");
     return find_children(pass, znode, reply->texts) &&
            ((!is_new && !changed) || zk_is_left_out(znode) ||
             (question_ask(pass, ZK_OP_GET_DATA, znode) && question_ask(pass, ZK_OP_GET_ACL, znode)));
@@ -114,8 +122,6 @@ static bool is_hidden(struct jute_list acls)
 
 static bool answer_take(struct pass *pass, const struct question *question, const struct zk_reply *reply)
 {
-    static const char hidden[] =
-        "the server hides the ACL; use -a with a user that has the admin permission, such as super";
     struct zk_znode *znode = question->znode;
     switch (question->op) {
     case ZK_OP_GET_CHILDREN2:
@@ -126,7 +132,7 @@ static bool answer_take(struct pass *pass, const struct question *question, cons
         return true;
     default:
         if (is_hidden(reply->acl))
-            znode->refusal = hidden;
+            znode->refusal = "the server hides the ACL";
         zk_znode_set_acl(znode, &reply->acl);
         return true;
     }
@@ -143,10 +149,14 @@ static bool answer_hear(struct pass *pass)
     if (!zk_connection_hear(pass->connection, question.op, &reply, &error))
         return pass_fail(pass, question.znode, "the connection is lost");
     if (error == ZK_NOAUTH) {
-        question.znode->refusal = "the znode may not be read; use -a with a user that may read it, such as super";
+        question.znode->refusal = "the znode may not be read";
         question.znode->fate = ZK_CHANGED;
         return true;
     }
+    if (error == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
+        return pass_fail(pass, question.znode, "the server demands a login; " ZK_WITHOUT_SASL);
+    if (error == ZK_NONODE && question.znode->parent == NULL)
+        return pass_fail(pass, question.znode, "the source has no such znode");
     if (error != ZK_OK && error != ZK_NONODE)
         return pass_fail(pass, question.znode, zk_error_name(error));
     if (error == ZK_OK)
@@ -167,16 +177,32 @@ static bool pass_run(struct pass *pass)
     return true;
 }
 
-bool zk_live_read(const char *server, const char *auth, struct zk_tree *tree, char *text, size_t text_len)
+const char *zk_chroot_of(const char *source)
+{
+    return source + strcspn(source, "/");
+}
+
+/* If no server answers, `text` has the last server's error. */
+static struct zk_connection *connect_to_any(const char *source, const char *auth, char *text, size_t text_len)
+{
+    struct zk_connection *connection = NULL;
+    char *servers = mem_copy(source, (size_t)(zk_chroot_of(source) - source));
+    for (char *rest = servers; rest != NULL && connection == NULL;)
+        connection = zk_connect_to(strsep(&rest, ","), auth, text, text_len);
+    free(servers);
+    return connection;
+}
+
+bool zk_live_read(const char *source, const char *auth, struct zk_tree *tree, char *text, size_t text_len)
 {
     struct pass *pass = mem_new(sizeof *pass);
     struct zk_znode *znode = NULL;
-    *pass = (struct pass){.tree = tree, .text = text, .text_len = text_len};
+    *pass = (struct pass){.chroot = zk_chroot_of(source), .tree = tree, .text = text, .text_len = text_len};
     while ((znode = zk_tree_next(tree, znode)) != NULL)
         znode->fate = ZK_GONE; /* The pass resets this for each znode that it finds. */
     znode = zk_tree_find(tree, (struct jute_bytes){"", 0});
     znode_queue(pass, znode != NULL ? znode : zk_tree_add(tree, (struct jute_bytes){"", 0}));
-    pass->connection = zk_connect_to(server, auth, text, text_len);
+    pass->connection = connect_to_any(source, auth, text, text_len);
     const bool good = pass->connection != NULL && pass_run(pass);
     if (good)
         tree->zxid = zk_connection_zxid(pass->connection);

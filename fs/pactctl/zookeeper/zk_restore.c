@@ -16,8 +16,9 @@ bool zk_is_left_out(const struct zk_znode *znode)
 {
     static const char own[] = "/zookeeper";
     const size_t len = sizeof own - 1;
-    return zk_znode_is_ephemeral(znode) || (znode->path_len >= len && memcmp(znode->path, own, len) == 0 &&
-                                            (znode->path[len] == '\0' || znode->path[len] == '/'));
+    return zk_znode_is_ephemeral(znode) ||
+           (!znode->is_below_chroot && znode->path_len >= len && memcmp(znode->path, own, len) == 0 &&
+            (znode->path[len] == '\0' || znode->path[len] == '/'));
 }
 
 static struct bytes bytes_of(struct jute_bytes bytes)

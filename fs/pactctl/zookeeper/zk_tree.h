@@ -20,6 +20,7 @@ struct zk_znode {
     size_t path_len;
     struct zk_znode *parent, *children, *prev, *next; /* Children are in the order in which they were added. */
     enum zk_fate fate;
+    bool is_below_chroot;   /* On the server, the path begins with a chroot. */
     struct jute_bytes data; /* Points into a file's content, or to `data_copy`. */
     struct jute_list acl;
     bool lacks_acl;             /* The snapshot does not have the ACL, and `acl` admits nobody. */

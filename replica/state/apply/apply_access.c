@@ -25,6 +25,11 @@ int apply_may_take_others(const struct apply *apply, const struct node *name, co
     return ERR_OK;
 }
 
+void apply_mode_of_others(struct node *node, uint32_t others)
+{
+    node->attr.mode = ((node->attr.mode & ~07u) | (node_is_directory(node) ? others : others & 06)) & 07777;
+}
+
 int apply_set_acl(struct apply *apply, const struct op_set_acl *op)
 {
     int code;
@@ -42,10 +47,8 @@ int apply_set_acl(struct apply *apply, const struct op_set_acl *op)
     apply_changed(apply, node);
     node->attr.aversion++;
     access_set(node, op->acl, node->parent == NULL ? node : node->parent);
-    if (apply->client != NULL && (node->attr.flags & NODE_ANY_KIND) != 0) {
-        uint32_t others = node_is_directory(node) ? op->others : op->others & 06;
-        node->attr.mode = ((node->attr.mode & ~07u) | others) & 07777;
-    }
+    if (apply->client != NULL && (node->attr.flags & NODE_ANY_KIND) != 0)
+        apply_mode_of_others(node, op->others);
     changes_add(apply->changes, CHANGE_ATTR, node);
     apply_result_id(apply, node);
     return ERR_OK;

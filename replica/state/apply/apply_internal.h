@@ -48,6 +48,8 @@ int apply_check(struct apply *apply, const struct op_check *op);
 int apply_link(struct apply *apply, const struct op_link *op);
 int apply_set_acl(struct apply *apply, const struct op_set_acl *op);
 int apply_restore(struct apply *apply, const struct op_restore *op);
+/* Sets the mode's last three bits, but gives a file no x. The journal must have the znode already. */
+void apply_mode_of_others(struct node *node, uint32_t others);
 int apply_create_session(struct apply *apply, const struct op_create_session *op);
 int apply_close_session(struct apply *apply, const struct op_close_session *op);
 int apply_take_session(struct apply *apply, const struct op_take_session *op);

@@ -58,7 +58,19 @@ static bool may_replace(const struct node *node, const struct op_create *create)
     return (node->attr.flags & NODE_ANY_KIND) != 0 || node->id == ROOT_ID;
 }
 
-/* Replaces the data of an existing znode. Mode, owner and lifetime are kept, since a mount may have changed them. */
+/* Mounts follow only the mode. If the new ACL list opens or closes the znode, the mode's bits for others must follow.
+ */
+static void follow_acl(struct apply *apply, struct node *node, const struct op_create *create)
+{
+    const unsigned changed = acl_of_everybody(node_acl(node)) ^ acl_of_everybody(create->acl);
+    if (apply->state->version < STATE_VERSION_RESTORED_MODES || (node->attr.flags & NODE_ANY_KIND) == 0 ||
+        (changed & ACL_READ) == 0)
+        return;
+    apply_mode_of_others(node, create->mode & 07);
+    changes_add(apply->changes, CHANGE_ATTR, node);
+}
+
+/* Replaces the data of an existing znode. The other attributes are kept, since a mount may have changed them. */
 static int replace(struct apply *apply, struct node *node, const struct op_restore *op)
 {
     if (!may_replace(node, &op->create))
@@ -71,7 +83,10 @@ static int replace(struct apply *apply, struct node *node, const struct op_resto
                            {.kind = EDIT_PUT, .data = create->data}};
     struct op_write write = {
         .at = {.id = node->id}, .version = NO_VERSION_CHECK, .edits = edits, .count = create->data.len > 0 ? 2 : 1};
-    return apply_write(apply, &write);
+    const int code = apply_write(apply, &write);
+    if (code == ERR_OK)
+        follow_acl(apply, tree_node(apply->state, apply->result->id), create);
+    return code;
 }
 
 static void set_stat(struct node *node, const struct op_restore *op)
