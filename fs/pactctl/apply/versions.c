@@ -17,6 +17,7 @@ enum { SAMPLES_MAX = 32 }; /* A replica builds each sample from its disk. */
 struct returning {
     struct plan_item *item;
     uint64_t written_zxid; /* the last write to the znode that has the path, or 0 */
+    uint64_t writes;       /* the transactions that have written the path */
     bool lacks_sample;
 };
 
@@ -93,6 +94,7 @@ static void note_path(struct version_search *search, struct returning *path, uin
     }
     if (events & PATH_WRITTEN) {
         path->written_zxid = zxid;
+        path->writes++;
         path->item->versions.data++;
     }
 }
@@ -189,6 +191,15 @@ static bool read_samples(const struct tool *tool, const struct version_search *s
 
 /* --- the result --- */
 
+/* Without a sample, each transaction counts as the most writes that it can hold. Clients read a version as a signed
+ * number, so half of that range is left for later writes. */
+static void bound_last_version(const struct returning *path)
+{
+    const uint64_t bound = path->item->versions.data + path->writes * LIMIT_LARGE_MULTI;
+    if (path->lacks_sample)
+        path->item->versions.data = (uint32_t)number_max(path->item->versions.data, number_min(bound, INT32_MAX / 2));
+}
+
 /* Going back to the old data or attributes is a change too. */
 static void pass_last_versions(struct plan_item *item)
 {
@@ -231,8 +242,10 @@ void versions_raise(struct tool *tool, const struct plan_sides *sides, uint64_t 
     const bool has_changes = search.count > 0 && since != 0 && past_changes_read(tool, &later);
     const bool has_samples = read_samples(tool, &search);
     read_versions(&search, sides->state, sides->top);
-    for (size_t i = 0; i < search.count; i++)
+    for (size_t i = 0; i < search.count; i++) {
+        bound_last_version(&search.list[i]);
         pass_last_versions(search.list[i].item);
+    }
     warn_of_unknown(&search, has_changes && has_samples);
     free(search.list);
 }

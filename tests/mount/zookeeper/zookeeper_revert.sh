@@ -11,7 +11,9 @@ stat_exceeds() { check "the $2 of $1 is above $3" test "$(zk a stat "$1" "$2")" 
 revert() { ctl revert "$@" >"$WORK/out" 2>"$WORK/warnings" || fail "revert $*: $(<"$WORK/warnings")"; }
 
 port=$(free_ports 1)
-start_pactd --zookeeper "$port"
+KEYS=$WORK/keys
+"$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
+start_pactd --key "$KEYS/replica.key" --zookeeper "$port"
 begin a
 run connect "$port"
 run create /app
@@ -63,6 +65,25 @@ mkdir "$WORK/nothing"
 undo=$(ctl apply --delete "$WORK/nothing" /app | grep -oP -- '--undo \K\S+')
 revert --undo "$undo" /app
 is "the version is back" 5 a stat /app/same version
+
+echo "# a granted key"
+mkdir "$WORK/team"
+ctl grant --key-out "$WORK/team/mount.key" team /app rw >/dev/null || fail "no grant"
+make_at_5 /app/of-team
+when=$(ctl sync)
+run set_many /app/of-team 10
+run delete /app/of-team
+KEYS=$WORK/team revert --to "$when" /app
+stat_exceeds /app/of-team version 15
+
+echo "# more ends than the command looks at"
+run create /many
+for i in {1..34}; do run create "/many/$i" first; done
+when=$(ctl sync)
+for i in {1..34}; do run set_many "/many/$i" 3 && run delete "/many/$i"; done
+revert --to "$when" /many
+for i in 1 34; do stat_exceeds /many/$i version 3; done
+check "the command warns of the versions that it has estimated" grep 'unknown for 2 of the znodes' "$WORK/warnings"
 
 echo "# a backup"
 run delete /app/same
