@@ -31,14 +31,11 @@ for h in 1 2 3; do
     follow $h upgrade.md 'dpkg --purge'
     follow $h install.md 'tar -xf'
     follow $h upgrade.md 'enable --now'
-    follow $h upgrade.md until
+    follow $h upgrade.md 'upgrade replica'
     check "host $h runs the archive's replica" on $h sh -c 'grep -q /usr/local/lib/pactfs/ /proc/$(pgrep -x pactd)/maps'
     writer_goes_on "after host $h"
 done
-for h in 1 2 3; do
-    follow $h upgrade.md 'sed -i'
-    follow $h upgrade.md until
-done
+for h in 1 2 3; do follow $h upgrade.md 'sed -i'; done
 check "the ensemble switches" eventually status_has 1 "state version $(newest_version)"
 writer_goes_on "after the switch"
 on 4 systemctl stop writer
