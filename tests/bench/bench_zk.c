@@ -345,7 +345,9 @@ static double longest_gap_ms(const char *servers, double until_us)
     zhandle_t *zk = connect_to(servers);
     double longest_us = 0, done_us = bench_now_us();
     make(zk, "/gap");
-    while (bench_now_us() < until_us) {
+    while (done_us < until_us) { /* A gap counts to its end. */
+        if (bench_now_us() - done_us > 120e6)
+            bench_fail("bench_zk: no write for two minutes");
         if (is_unrecoverable(zk) == ZINVALIDSTATE) {
             zookeeper_close(zk);
             zk = connect_to(servers);
