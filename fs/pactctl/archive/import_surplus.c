@@ -22,7 +22,7 @@ struct comparison {
     struct compared_directory *directories;
 };
 
-static void add_directory(struct comparison *comparison, uint64_t id, const char *path, const struct zk_znode *original)
+static void note_compared(struct comparison *comparison, uint64_t id, const char *path, const struct zk_znode *original)
 {
     struct compared_directory *directory = mem_new(sizeof *directory);
     *directory = (struct compared_directory){.id = id, .path = mem_text(path), .original = original};
@@ -79,7 +79,7 @@ static void compare_item(struct comparison *comparison, const struct query_item 
         parent->original == NULL ? NULL : find_original(comparison, parent->original, item);
     char *path = mem_format("%s/%.*s", parent->path, (int)item->node.name.len, (const char *)item->node.name.at);
     if (stat->kind == KIND_DIRECTORY)
-        add_directory(comparison, stat->id, path, original);
+        note_compared(comparison, stat->id, path, original);
     if (original != NULL) {
         free(path);
         return;
@@ -98,7 +98,7 @@ int surplus_find(struct tool *tool, struct surplus *surplus)
     struct query_item item;
     const int code = ask(tool, &query, &reply);
     if (code == ERR_OK && reply_next(&reply, &item)) {
-        add_directory(&comparison, item.node.stat.id, surplus->below, zk_tree_next(surplus->source, NULL));
+        note_compared(&comparison, item.node.stat.id, surplus->below, zk_tree_next(surplus->source, NULL));
         while (reply_next(&reply, &item))
             compare_item(&comparison, &item);
     }

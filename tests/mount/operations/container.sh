@@ -147,6 +147,6 @@ check "a mount for its own container needs less" reads 3 docker run --rm --netwo
 for i in 1 2 3; do quietly on $i docker restart pactd; done
 check "all replicas are restarted, with their data" eventually reads 3 bash -c 'sync /mnt/pact && cat /mnt/pact/f'
 for i in 1 2 3; do
-    check "nothing is left on host $i" on $i bash -c 'docker stop pactfs pactd && ! mountpoint -q /mnt/pact'
+    check "nothing is left on host $i" on $i bash -c 'docker stop pactfs pactd && umount pactfs-placeholder && ! mountpoint -q /mnt/pact'
 done
 finish
