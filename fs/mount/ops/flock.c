@@ -82,7 +82,7 @@ static void send_lock(struct handle *handle, fuse_req_t req, const struct op_loc
         handle_unlock(handle);
         return;
     }
-    int code = session ? refusal(req, handle) : client_writable(mount->client);
+    int code = session || handle_lost(handle) ? refusal(req, handle) : client_writable(mount->client);
     if (!session && code == ERR_OK)
         code = ERR_SESSION_EXPIRED;
     mutex_unlock(&handle->lock);

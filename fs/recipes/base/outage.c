@@ -26,14 +26,21 @@ static bool is_mounted_read_only(const char *directory)
     return statvfs(directory, &filesystem) == 0 && (filesystem.f_flag & ST_RDONLY) != 0;
 }
 
+/* A refused call has done nothing, and is repeated without a leader. Its next error then shows a lost session, even if
+ * the replicas never take the mount back. */
 bool outage_wait(const char *directory, int error)
 {
-    if (!is_outage_errno(error) || (error == EROFS && is_mounted_read_only(directory)))
+    static bool is_reported;
+    if (!is_outage_errno(error) || (error == EROFS && is_mounted_read_only(directory))) {
+        is_reported = false;
         return false;
-    fail("%s: no leader answers; waiting", directory);
+    }
+    if (!is_reported)
+        fail("%s: no leader answers; waiting", directory);
+    is_reported = true;
     do
         pause_ms(OUTAGE_POLL_MS);
-    while (is_outage_errno(mounted_sync(directory)));
+    while (error == ETIMEDOUT && is_outage_errno(mounted_sync(directory)));
     return true;
 }
 

@@ -73,7 +73,7 @@ static bool is_place_certain(int fd)
     return mount_lease_renew(&fd, &lease) == ERR_OK && lease.remaining_ms > 0;
 }
 
-/* The lease does not tell a session in doubt from a lost one. A lock gets no verdict until a leader is back. */
+/* The lease does not tell a session in doubt from a lost one. A lock fails with ESTALE only after the loss. */
 static void await_end_of_doubt(int fd, const char *place)
 {
     while (!is_place_certain(fd) && flock(fd, LOCK_SH | LOCK_NB) != 0) {

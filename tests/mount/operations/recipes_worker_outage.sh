@@ -37,7 +37,9 @@ for outage in stopped frozen; do
     if [[ $outage == stopped ]]; then
         start_worker 1 doubt
         start_worker 2 lost
+        start_worker 2 lost-after-job
         stop_pactd
+        echo 0 >lost-after-job.go
     else
         freeze "$PACTD_PID" # The replica gets the requests, and applies them after they have timed out.
     fi
@@ -49,12 +51,12 @@ for outage in stopped frozen; do
     if [[ $outage == stopped ]]; then
         check "a session in doubt ends the job" eventually grep -q 'sh is ended' doubt.said
         check "so does a lost session" eventually grep -q 'sh is ended' lost.said
-        eventually grep -qx 'state expired' "$c/.pact/session"
+        for queue in lost lost-after-job; do check "the worker of $queue ends without a replica" ends_with 1 "${workers[$queue]}"; done
+        check "a worker reports the outage once" test "$(grep -c 'no leader answers' stopped-success.said)" = 1
         echo 0 >doubt.go
         start_pactd
         check "the worker goes on if the session has survived its doubt" has_done doubt '1 1 2'
-        check "the worker of the lost session ends" ends_with 1 "${workers[lost]}"
-        check "  and its items stay" holders lost/items 2
+        for queue in lost lost-after-job; do check "the items of $queue stay" holders $queue/items 2; done
     else
         kill -CONT "$PACTD_PID"
     fi
