@@ -61,6 +61,8 @@ void reply_code(fuse_req_t req, int code)
 {
     if (code == ERR_TREE_FULL)
         explain_full_tree();
+    if (code == ERR_OUTCOME_UNKNOWN)
+        atomic_fetch_add(&mount_of(req)->timeout_mark, 1);
     fuse_reply_err(req, code != ERR_OK ? error_errno(code) : 0);
 }
 

@@ -65,6 +65,7 @@ struct mount {
     struct lost_names *lost_names;  /* names that other hosts have just removed, or NULL: close_to_open.h */
     _Atomic int64_t cached_ns;      /* While the tree is the copy from cache=FILE, the date of that copy. Else 0. */
     struct stale_reads stale_reads; /* calls that asked for fresh data in vain: stale_reads.h */
+    _Atomic uint64_t timeout_mark;  /* See TIMEOUT_MARK_XATTR. */
     dev_t device;                   /* st_dev of the mount; 0 until it answers */
     uint64_t memory;                /* Above this many bytes, unused nodes are dropped. */
     bool read_only, tokens, linearizable, background;

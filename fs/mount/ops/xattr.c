@@ -6,6 +6,7 @@
 #include <sys/xattr.h>
 
 #include "fs/client/text/lease_text.h"
+#include "fs/client/text/timeout_mark.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/unnamed.h"
@@ -118,6 +119,13 @@ static void reply_lease(fuse_req_t req, fuse_ino_t ino, size_t size)
         reply_xattr(req, text, lease_format(&lease, text), size);
 }
 
+static void reply_timeout_mark(fuse_req_t req, size_t size)
+{
+    char text[sizeof "18446744073709551615"];
+    const int len = snprintf(text, sizeof text, "%" PRIu64, atomic_load(&mount_of(req)->timeout_mark));
+    reply_xattr(req, text, (size_t)len, size);
+}
+
 static void get_xattr(struct mount *mount, fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
     struct node_stat stat;
@@ -152,6 +160,10 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
     if (!strcmp(name, LEASE_XATTR)) {
         reply_lease(req, ino, size);
+        return;
+    }
+    if (!strcmp(name, TIMEOUT_MARK_XATTR)) {
+        reply_timeout_mark(req, size);
         return;
     }
     /* The kernel asks for security.capability at each truncation, and that answer must not wait for the gate. */

@@ -350,6 +350,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .fdtables = fdtables_new(),
         .authors = authors_new(),
         .pauses = pauses_new(mount),
+        .timeout_mark = clock_ns(),
         .turns = turns_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(visits_serve, mount),

@@ -5,8 +5,8 @@
 . "$(dirname "$0")/recipes.common"
 cd "$WORK" || exit 1
 exec </dev/null
-mkdir "$a"/{small,large} && echo good >"$a/small/f"
-{ echo good && noise 3000000; } >"$a/large/f"
+mkdir "$a"/{small,large,mixed} && echo good | tee "$a"/{small,mixed}/f >/dev/null
+{ echo good && noise 3000000; } | tee "$a/mixed/unused" >"$a/large/f"
 sync "$b" "$c"
 
 # The template waits for the test before and after its read.
@@ -32,14 +32,18 @@ check "  and that result is discarded" loads_only_good restart
 
 render 2 large outage
 eventually test -e outage.read.awaited
-cat "$c/small/f" >/dev/null
+cat "$c"/{small,mixed}/f >/dev/null
 stop_pactd
 let_read outage
 check "a read fails in an outage" grep head: outage.said
 render 2 small cached
 check "a loaded directory is rendered meanwhile" loads_only_good cached
+check "another directory has a file that is not loaded" not head -c 1 "$c/mixed/unused"
+render 2 mixed partial
+check "  which does not hold up a template that needs only the rest" loads_only_good partial
+touch unloaded.{read,end}
 render 2 large unloaded
-check "a directory that is not loaded is reported" eventually grep -q 'not readable.*timed out' unloaded.said
+check "a template that needs such a file is reported" eventually grep -q 'not readable.*timed out' unloaded.said
 start_pactd
 eventually sync "$c"
 check "the result of the failed read is discarded" loads_only_good outage
