@@ -4,8 +4,8 @@
  * to 127.0.1.1 in /etc/hosts, which no other host can reach. In both cases the replica listens at all addresses. A
  * replica stays on loopback if it has no key, or if all members are on loopback.
  *
- * The host's own name has the same effect on the other ports. The HTTP port then listens at all addresses too. A port
- * for ZooKeeper clients accepts writes without a key, so that port stays where it is, with a warning.
+ * The host's own name can put the ports for HTTP and for ZooKeeper clients on loopback too. Those ports need no key, so
+ * they stay there, with a warning.
  */
 #include "replica/pactd/listen.h"
 
@@ -46,14 +46,9 @@ static void move_to_host(char address[HOST_PORT_BYTES], const char *host)
     snprintf(address, HOST_PORT_BYTES, "%s:%s", host, port);
 }
 
-static const char *all_addresses(void)
-{
-    return address_is_here("[::]:0") ? "[::]" : "0.0.0.0"; /* [::] accepts IPv4 too. */
-}
-
 static void listen_at_all(struct options *options)
 {
-    const char *all = all_addresses();
+    const char *all = address_is_here("[::]:0") ? "[::]" : "0.0.0.0"; /* [::] accepts IPv4 too. */
     listen_at(options, all);
     if (options->zookeeper_follows)
         move_to_host(options->zookeeper, all);
@@ -101,33 +96,11 @@ static bool is_own_name_on_loopback(const struct options *options, const char *a
            address_is_loopback(address);
 }
 
-/* Returns NULL if the replica is local, or if --listen keeps the replica to one address. */
-static const char *allowed_wildcard(const struct options *options)
-{
-    char host[HOST_PORT_BYTES];
-    if (!options->listen_given)
-        return address_is_loopback(options->listen) ? NULL : all_addresses();
-    copy_host(options->listen, host);
-    if (strcmp(host, "0.0.0.0") == 0)
-        return "0.0.0.0";
-    return strcmp(host, "[::]") == 0 ? "[::]" : NULL;
-}
-
 static void warn_if_local(const struct options *options, const char *option, const char *address)
 {
     if (is_own_name_on_loopback(options, address))
         report(REPORT_WARN, "--%s %s: only this host can connect, because the name is a loopback address here", option,
                address);
-}
-
-void listen_choose_http(struct options *options, char *note, size_t note_len)
-{
-    const char *wildcard = is_own_name_on_loopback(options, options->http) ? allowed_wildcard(options) : NULL;
-    *note = '\0';
-    if (wildcard == NULL)
-        return;
-    snprintf(note, note_len, "serves HTTP at all addresses of this host: %s is a loopback address here", options->http);
-    move_to_host(options->http, wildcard);
 }
 
 void listen_warn_of_local_ports(const struct options *options)

@@ -14,8 +14,6 @@ void listen_at(struct options *options, const char *host);
  * empty if the replica listens as listed.
  */
 void listen_choose(struct options *options, char *note, size_t note_len);
-/* Does the same for the HTTP port. Call it after listen_choose. */
-void listen_choose_http(struct options *options, char *note, size_t note_len);
 /* Logs a warning for each port that has this host's name, but that no other host can reach. */
 void listen_warn_of_local_ports(const struct options *options);
 

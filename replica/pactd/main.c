@@ -155,7 +155,7 @@ int main(int argc, char **argv)
 {
     struct options options;
     struct replica *replica;
-    char text[512] = "", note[512], http_note[512];
+    char text[512] = "", note[512];
     descriptors_fill_standard();
     privileges_leave_memory_out();
     bool repairs;
@@ -173,7 +173,6 @@ int main(int argc, char **argv)
     /* Calls on the key file, the certificate files and Kerberos can hang in four threads. Snapshots need others. */
     setenv("UV_THREADPOOL_SIZE", "6", 0);
     listen_choose(&options, note, sizeof note);
-    listen_choose_http(&options, http_note, sizeof http_note);
     struct lists lists;
     const struct replica_options opening = to_replica_options(&options, &lists);
     int code = replica_open(&opening, &replica, text, sizeof text);
@@ -184,8 +183,6 @@ int main(int argc, char **argv)
     }
     if (*note)
         report(REPORT_INFO, "replica %u: %s", options.id, note);
-    if (*http_note)
-        report(REPORT_INFO, "replica %u: %s", options.id, http_note);
     listen_warn_of_local_ports(&options);
     code = serve(replica);
     while (code == ERR_NO_SPACE)

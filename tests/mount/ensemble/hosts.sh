@@ -78,15 +78,15 @@ http_answers() { nsenter --net="/run/netns/${NETNS[$2]}" curl -fsS --noproxy '*'
 members node1 node2 node3
 echo '127.0.0.1 private' >>"$WORK/hosts-3"
 start_replica 1 --http node1:7381 --zookeeper node1:2181
-start_replica 2 --http node2:7381 --listen 10.88.0.2
+start_replica 2 --http node2:7381 --listen 0.0.0.0
 start_replica 3 --http private:7381
 for i in 1 2 3; do eventually logged $i 'serving on port'; done
-check "another host reaches the HTTP port" http_answers 10.88.0.1 2
-check "the host itself still reaches the port" http_answers 127.0.1.1 1
-check "the log says why" eventually logged 1 'serves HTTP at all addresses of this host: node1:7381'
+for i in 1 2; do
+    check "host $i reaches its HTTP port" http_answers 127.0.1.1 $i
+    check "  but another host does not" not http_answers 10.88.0.$i 3
+    check "  and the log says why" eventually logged $i "warn.* --http node$i:7381: only this host"
+done
 check "the port for ZooKeeper clients gets a warning" eventually logged 1 'warn.* --zookeeper node1:2181: only this host'
-check "--listen with one address keeps the HTTP port local" not http_answers 10.88.0.2 1
-check "that port gets a warning" eventually logged 2 'warn.* --http node2:7381: only this host'
 check "another name for loopback keeps the port local" eval 'http_answers 127.0.0.1 3 && ! http_answers 10.88.0.3 1'
 stop_ensemble
 

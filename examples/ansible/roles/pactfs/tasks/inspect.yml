@@ -33,6 +33,15 @@
   changed_when: false
   failed_when: pactfs_status.rc == 1
 
+# Debian maps a host's own name to 127.0.1.1, where no other host could fetch the metrics.
+- name: Resolve the replica's name
+  ansible.builtin.command: getent ahosts {{ pactfs_address | pactfs_host_of | quote }}
+  when: pactfs_role == 'replica' and pactfs_metrics | default(false) | bool and pactfs_address is not match('127[.]|localhost')
+  register: pactfs_resolved
+  check_mode: false
+  changed_when: false
+  failed_when: false
+
 # A new release may have new settings, so that release checks them itself, before each restart.
 - name: Check the settings
   vars:

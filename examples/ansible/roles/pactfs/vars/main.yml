@@ -12,7 +12,8 @@ pactfs_wait_seconds: "{{ pactfs_wait[:-1] | int * {'s': 1, 'm': 60, 'h': 3600}[p
 # A replica that systemd has restarted after a failure must run for this long.
 pactfs_stable_seconds: 30
 pactfs_key_refusal: the key does not match
-pactfs_http: "{{ {'http': pactfs_address | pactfs_host_of ~ ':7381'} if pactfs_metrics | default(false) | bool else {} }}"
+pactfs_http_host: "{{ '0.0.0.0' if pactfs_resolved.stdout | default('') is match('127[.]') else pactfs_address | pactfs_host_of }}"
+pactfs_http: "{{ {'http': pactfs_http_host ~ ':7381'} if pactfs_metrics | default(false) | bool else {} }}"
 pactfs_all_settings: "{{ pactfs_http | combine(pactfs_settings) }}"
 # 1.4.0 has neither this field, nor `host configure` and `host move`.
 pactfs_can_configure: "{{ pactfs_role == 'replica' and 'address' in pactfs_host }}"
