@@ -40,7 +40,8 @@ static bool accepts_writes(const struct message_status *status, char reason[NO_Q
     return false;
 }
 
-/* Names the members that need attention in `line`, and returns them as an array, which the caller owns. */
+/* Names the members that need attention in `line`, and returns them as an array, which the caller owns. Scripts take
+ * "replica N" in that line for the leader. */
 static json_t *list_problems(const struct message_status *status, FILE *line)
 {
     json_t *attention = json_array();
@@ -49,7 +50,7 @@ static json_t *list_problems(const struct message_status *status, FILE *line)
         const char *problem = member_problem(member);
         if (problem == NULL)
             continue;
-        fprintf(line, "; replica %u at %.*s needs attention (%s)", member->id, (int)member->address.len,
+        fprintf(line, "; member %u at %.*s needs attention (%s)", member->id, (int)member->address.len,
                 (const char *)member->address.at, problem);
         json_array_append_new(attention,
                               json_pack("{s:I,s:o,s:s}", "id", (json_int_t)member->id, "address",

@@ -29,9 +29,10 @@ eventually all_follow
 
 echo "# one is left"
 stop_replica 1
-check "with two, health names the third" eventually says '^healthy: .*; 0 voters may still fail; replica 1 at .* \(unreachable\)' health
+check "with two, health names the third" eventually says '^healthy: .*; 0 voters may still fail; member 1 at .* \(unreachable\)' health
+check "  but only the leader follows the word replica" not says 'replica 1' health
 status_is 0 ctl health
-exits 1 "replica 1 at 127.0.0.1:${CLIENT_PORTS[1]} needs attention" ctl health --strict
+exits 1 "member 1 at 127.0.0.1:${CLIENT_PORTS[1]} needs attention" ctl health --strict
 check "  as JSON" says '"healthy":false.*"failure_tolerance":0,"attention":\[\{"id":1,[^}]*"problem":"unreachable"' health --strict --json
 stop_replica 2
 check "not healthy" eventually not is_healthy
