@@ -32,6 +32,12 @@ def is_same_address(first: str, second: str) -> bool:
     return first_host == second_host and all(a == b for a, b in zip(reversed(first_ports), reversed(second_ports)))
 
 
+def known_addresses(names: list[str], hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
+    """A replica outside the run has only the inventory's variables. Ansible leaves a template as it is if its facts are missing."""
+    addresses = {name: hostvars[name].get("pactfs_own_address") or hostvars[name].get("pactfs_address") for name in names}
+    return {name: address for name, address in addresses.items() if isinstance(address, str) and "{" not in address}
+
+
 def members_at(members: list[Member], addresses: Iterable[str]) -> list[Member]:
     return [member for member in members if any(is_same_address(member["address"], address) for address in addresses)]
 
@@ -47,8 +53,11 @@ def may_be_removed_already(member: Member) -> bool:
     return bool(member["reachable"]) and not member["votes"] and member["role"] != "observer"
 
 
-def differences(members: list[Member], replicas: dict[str, str], named: list[str]) -> list[str]:
-    """Returns a sentence with a remedy for each difference. `replicas` maps the inventory's names to addresses."""
+def differences(members: list[Member], replicas: dict[str, str], named: list[str], unknown: list[str]) -> list[str]:
+    """Returns a sentence with a remedy for each difference.
+
+    `replicas` maps the inventory's names to addresses. Any member may be one of the `unknown` replicas, which have no address.
+    """
     expected = members_at(members, replicas.values()) + list(filter(may_be_removed_already, members_at(members, named)))
     extra = [
         f"Member {member['id']} at {member['address']} ({member['role']}) is no replica of the inventory. Add its host to "
@@ -62,7 +71,7 @@ def differences(members: list[Member], replicas: dict[str, str], named: list[str
         for name, address in replicas.items()
         if not members_at(members, [address])
     ]
-    return extra + missing
+    return missing if unknown else extra + missing
 
 
 def problems(result: dict[str, Any], replicas: dict[str, str]) -> list[str]:
@@ -95,5 +104,14 @@ def config_text(settings: dict[str, object]) -> str:
 
 class FilterModule:
     def filters(self) -> dict[str, object]:
-        exported: list[Any] = [host_of, is_same_address, members_at, members_to_remove, differences, problems, config_text]
+        exported: list[Any] = [
+            host_of,
+            is_same_address,
+            known_addresses,
+            members_at,
+            members_to_remove,
+            differences,
+            problems,
+            config_text,
+        ]
         return {f"pactfs_{function.__name__}": function for function in exported}

@@ -8,6 +8,19 @@
     fail_msg: pactfs_file must name the archive or the package, each replica needs pactfs_address, and pactfs_wait needs s, m or h.
     quiet: true
 
+# hostvars lacks the variables of the play and of the role.
+- name: Note the replica's address
+  ansible.builtin.set_fact:
+    pactfs_own_address: "{{ pactfs_address }}"
+  when: pactfs_role == 'replica'
+
+- name: Check that no replica can be removed by mistake
+  ansible.builtin.assert:
+    that: pactfs_unknown | length == 0
+    fail_msg: pactfs_remove needs each replica's address. Set pactfs_address in the inventory for {{ pactfs_unknown | join(', ') }}.
+    quiet: true
+  when: pactfs_named is any
+
 - name: Compare the release with the installed one
   ansible.builtin.copy:
     src: "{{ pactfs_file }}"

@@ -40,7 +40,8 @@
 
 - name: Check that the members are the inventory's replicas
   vars:
-    pactfs_found: "{{ (pactfs_listed.stdout | from_json).members | pactfs_differences(pactfs_addresses, pactfs_named) }}"
+    pactfs_found: >-
+      {{ (pactfs_listed.stdout | from_json).members | pactfs_differences(pactfs_addresses, pactfs_named, pactfs_unknown) }}
   ansible.builtin.fail:
     msg: "{{ pactfs_found | join(' ') }}"
   run_once: true

@@ -5,7 +5,8 @@ pactfs_role: "{{ 'replica' if inventory_hostname in groups.pactfs_replicas else 
 pactfs_all_hosts: "{{ groups.pactfs_replicas + groups.pactfs_clients | default([]) }}"
 # Delegated tasks also use this variable, so it must fit the archive and the package.
 pactfs_ctl: env PATH=/usr/local/bin:/usr/bin:/bin pactctl --json
-pactfs_addresses: "{{ dict(groups.pactfs_replicas | zip(groups.pactfs_replicas | map('extract', hostvars, 'pactfs_address'))) }}"
+pactfs_addresses: "{{ groups.pactfs_replicas | pactfs_known_addresses(hostvars) }}"
+pactfs_unknown: "{{ groups.pactfs_replicas | reject('in', pactfs_addresses) }}"
 pactfs_named: "{{ [pactfs_remove] | flatten | join(',') | split(',') | map('trim') }}"
 pactfs_nothing_failed: "{{ ansible_play_hosts | length == ansible_play_hosts_all | length }}"
 pactfs_wait_seconds: "{{ pactfs_wait[:-1] | int * {'s': 1, 'm': 60, 'h': 3600}[pactfs_wait[-1]] }}"
