@@ -6,11 +6,22 @@
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/ask.h"
 
-/* `path`: NULL, if the file was removed. */
-static void print_text(const struct lock_info *lock, const struct lock_words *words, const char *path)
+/* Returns the hexadecimal digits of the column SESSION. Ids are long once a ZooKeeper client has connected. */
+static int count_session_digits(struct reply reply)
 {
-    printf("%-5s %-9s %-5s %-16s %8u %-24s %-12s 0x%-16llx 0x%-8llx %-16s ", words->kind, words->mode, words->state,
-           words->host, lock->pid, words->since, words->range, (unsigned long long)lock->granted_zxid,
+    uint64_t highest = UINT32_MAX;
+    for (struct query_item item; reply_next(&reply, &item);)
+        if (item.kind != ITEM_LOCKED && item.lock.info.session > highest)
+            highest = item.lock.info.session;
+    return snprintf(NULL, 0, "%llx", (unsigned long long)highest);
+}
+
+/* `path`: NULL, if the file was removed. */
+static void print_text(const struct lock_info *lock, const struct lock_words *words, const char *path,
+                       int session_digits)
+{
+    printf("%-5s %-9s %-5s %-16s %8u %-24s %-12s 0x%-16llx 0x%-*llx %-16s ", words->kind, words->mode, words->state,
+           words->host, lock->pid, words->since, words->range, (unsigned long long)lock->granted_zxid, session_digits,
            (unsigned long long)lock->session, words->command);
     print_escaped(path != NULL ? path : "(removed)", escape_word);
     putchar('\n');
@@ -35,9 +46,10 @@ int command_locks(struct tool *tool, int count, char **words)
     if (count != 1)
         return usage("%s takes nothing", words[0]);
     int code = ask_all(tool, QUERY_LOCKS, &reply);
+    const int session_digits = count_session_digits(reply);
     if (code == EXIT_DONE && !tool->json)
-        printf("%-5s %-9s %-5s %-16s %8s %-24s %-12s %-18s %-10s %-16s %s\n", "KIND", "MODE", "STATE", "HOST", "PID",
-               "SINCE", "RANGE", "ZXID", "SESSION", "COMMAND", "PATH");
+        printf("%-5s %-9s %-5s %-16s %8s %-24s %-12s %-18s %-*s %-16s %s\n", "KIND", "MODE", "STATE", "HOST", "PID",
+               "SINCE", "RANGE", "ZXID", session_digits + (int)strlen("0x"), "SESSION", "COMMAND", "PATH");
     for (struct query_item item; reply_next(&reply, &item);) {
         struct lock_words lock;
         if (item.kind == ITEM_LOCKED) {
@@ -48,7 +60,7 @@ int command_locks(struct tool *tool, int count, char **words)
         if (tool->json)
             print_json(&item.lock.info, item.lock.host, lock.kind, path);
         else
-            print_text(&item.lock.info, &lock, path);
+            print_text(&item.lock.info, &lock, path, session_digits);
     }
     reply_free(&reply);
     return code;

@@ -38,4 +38,8 @@ is "the client writes" /mine new create /mine '' ephemeral
 id=$(zk new session_id)
 is "the znode names its owner" "$id" new stat /mine owner
 check "pactctl shows that id, with one request" test "$(ctl --json sessions | jq "select(.id == $id).requests")" == 1
+ctl lock /held "$PACT_BIN/pactctl" -s "$SERVERS" locks >"$WORK/locks"
+{ read -r heading && read -r row; } <"$WORK/locks"
+heading=${heading#*ZXID} row=${row#*0x}
+check "the columns of pactctl locks fit such an id" test "$(wc -c <<<"ZXID${heading%PATH}")" == "$(wc -c <<<"0x${row%/held}")"
 finish
