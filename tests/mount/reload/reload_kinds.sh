@@ -46,11 +46,7 @@ echo "# an ordinary user, who finds the program in PATH"
 as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups env PATH="$WORK/bin:$PATH" "$@"; }
 chmod 755 "$WORK"
 chown 65534 "$A"
-mkdir "$WORK/dev"
-mount -t tmpfs dev "$WORK/dev"
-MOUNT_PIDS[$WORK/dev]=''
-mknod -m 666 "$WORK/dev/fuse" c 10 229
-mount --bind "$WORK/dev/fuse" /dev/fuse
+let_users_mount
 as_user pactfs "$SERVERS" "$A" -o "$PATIENT,x-$WORK" || fail "the user cannot mount"
 find_daemon "$A"
 check "the user reloads" as_user pactfs --reload "$A"

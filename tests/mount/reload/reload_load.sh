@@ -1,12 +1,20 @@
 #!/bin/bash
 # Reloads cause no error under SQLite, a contended lock, watchers and a container's volume. The programs are in load.py.
 #
-# COUNT=N makes so many reloads. OTHER=FILE alternates with another build of pactfs.
+# COUNT=N makes so many reloads. OTHER=FILE alternates with another build of pactfs. TAKEOVERS=1 makes takeovers instead.
 # shellcheck disable=SC2016  # The container expands its own variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-# shellcheck source=tests/mount/reload/reload.common
-. "$(dirname "$0")/reload.common"
+if [[ ${TAKEOVERS:-} ]]; then
+    # shellcheck source=tests/mount/reload/takeover.common
+    . "$(dirname "$0")/takeover.common"
+    OPTIONS=$PATIENT
+    mount_installed() { take_over; }
+    reload() { take_over; }
+else
+    # shellcheck source=tests/mount/reload/reload.common
+    . "$(dirname "$0")/reload.common"
+fi
 
 start_pactd
 mount_installed "$A" "$SERVERS" -o "$PATIENT"
@@ -36,7 +44,7 @@ start_load counter1 counter "$A"
 start_load counter2 counter "$A"
 start_load counter3 counter "$B"
 start_load container publisher "$WORK/volume" unshare --mount --pid --kill-child \
-    sh -ec 'mount --bind "$0/a/volume" "$0/volume"; umount -l "$0/a"; exec "$@"' "$WORK"
+    sh -ec 'mount --bind "$1/volume" "$0/volume"; umount -l "$1"; shift; exec "$@"' "$WORK" "$A"
 start_load outside reader "$B/volume"
 
 reload_times() {

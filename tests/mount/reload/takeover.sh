@@ -72,6 +72,17 @@ end_process "$NEW"
 
 echo "# fences"
 take_over
+# shellcheck disable=SC2016  # The holder expands its own variables.
+setsid flock "$A/lock" sh -c 'read -r _ <"$0"; mkdir "$1/fenced"' "$WORK/go" "$A" 2>"$WORK/fenced" &
+holder=$!
+exec 3>"$WORK/go"
+end_mount
+take_over
+check "a mount with a fenced process is taken over" take_over
+echo >&3
+exec 3>&-
+wait "$holder"
+check "that process is still fenced" grep 'Stale file' "$WORK/fenced"
 # shellcheck disable=SC2016  # The container expands its own variable.
 unshare --pid --kill-child setsid flock --no-fork "$A/lock" sh -c 'touch "$0"; exec sleep infinity' "$WORK/leads" 2>/dev/null &
 leader=$!
@@ -86,6 +97,20 @@ check "a killed mount is replaced" take_over -o lost=SIGKILL
 check "lost=SIGKILL ends a holder that is a container's first process" eventually has_ended "$leader"
 check "there is still one placeholder" mounts_are 'tmpfs fuse.pactfs'
 end_mount
+
+echo "# an ordinary user"
+umount "$A"
+chown 65534 "$A" "$WORK"
+let_users_mount
+user=(env "XDG_RUNTIME_DIR=$WORK" setpriv --reuid 65534 --regid 65534 --clear-groups)
+WITHIN=("${user[@]}")
+take_over
+check "the user takes over" take_over
+WITHIN=()
+check "root is not the owner" is_refused 3 "only the mount's owner"
+check "the user reads" "${user[@]}" grep saved "$A/kept/file"
+end_mount
+check "SIGTERM unmounts" mounts_are ''
 
 echo "# versions"
 take_over -o ro,versions,root=/kept
