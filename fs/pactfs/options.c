@@ -68,7 +68,7 @@ static const char help[] =
     "  wait                   mount at once, and return when a replica answers, however long that takes\n"
     "  takeover               take over from a pactfs that serves MOUNTPOINT with this option, as in another "
     "container\n"
-    "  ready=FILE             keep this empty file in existence while this process serves the tree\n"
+    "  ready=FILE             create this empty file for as long as this process serves the tree\n"
     "Options of mount(8) that need no support from the filesystem, such as noexec, noatime and _netdev, work too.\n"
     "\n"
     "Options after -o that need embedded:DIR:\n"

@@ -228,8 +228,17 @@ static int lock_file(int fd)
     return code;
 }
 
+static bool is_of_session(struct record *record, int fd, const uint8_t *nonce)
+{
+    const bool is_same =
+        nonce && read_record(record, fd) && memcmp(record->previous.nonce, nonce, SESSION_NONCE_BYTES) == 0;
+    record->previous = (struct client_identity){0};
+    clear_lines(record);
+    return is_same;
+}
+
 /* Opens and locks the file that a killed pactfs left. Returns -1 if there is none, or if a running pactfs holds it. */
-static int open_file(struct record *record)
+static int open_file(struct record *record, const uint8_t *nonce)
 {
     struct stat stat_of;
     int fd;
@@ -237,7 +246,7 @@ static int open_file(struct record *record)
         fd = open(record->path, O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
         if (fd < 0)
             return -1;
-        if (lock_file(fd) != ERR_OK) {
+        if (lock_file(fd) != ERR_OK && !is_of_session(record, fd, nonce)) {
             log_line("who holds locks is not recorded: another pactfs is at %s", record->mountpoint);
             record->path[0] = 0;
             close(fd);
@@ -252,13 +261,18 @@ static int open_file(struct record *record)
 
 struct record *record_open(const char *servers, const char *mountpoint)
 {
+    return record_continue(servers, mountpoint, NULL);
+}
+
+struct record *record_continue(const char *servers, const char *mountpoint, const uint8_t *nonce)
+{
     struct record *record = mem_new(sizeof *record);
     record->servers = mem_text(servers);
     record->mountpoint = mem_text(mountpoint);
     mutex_init(&record->lock, RANK_RECORD);
     find_boot(record);
     find_path(record);
-    record->fd = record->path[0] ? open_file(record) : -1;
+    record->fd = record->path[0] ? open_file(record, nonce) : -1;
     if (record->fd >= 0 && read_record(record, record->fd)) {
         take_previous(record);
     } else if (record->fd >= 0) {

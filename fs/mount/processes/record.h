@@ -41,6 +41,9 @@ bool record_directory(char *path, size_t cap);
 /* Reads the record that a killed pactfs left. An unusable one is logged and ignored. It never returns NULL: if there is
  * no directory to write to, it logs that and records nothing. */
 struct record *record_open(const char *servers, const char *mountpoint);
+/* Does the same for a worker that continues the session with this nonce, which may be NULL. A record of that session is
+ * taken even if it is locked: a killed worker keeps its lock for as long as cgroup v1 freezes its container. */
+struct record *record_continue(const char *servers, const char *mountpoint, const uint8_t *nonce);
 /* Frees the record. With `clean` it also removes the file, if a session was recorded. */
 void record_close(struct record *record, bool clean);
 

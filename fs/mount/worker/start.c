@@ -325,6 +325,17 @@ static void take_over(struct mount *mount, uint64_t session, struct checkpoint *
     }
 }
 
+/* The record keeps its former names until this worker serves, because the predecessor may have to go on. */
+static struct record *find_record(const struct mount_options *options)
+{
+    const uint8_t *nonce = options->handover->client.nonce;
+    if (!handover_left(options->handover))
+        return record_open(options->name, options->mountpoint);
+    if (options->former_name)
+        return record_continue(options->former_name, options->former_mountpoint, nonce);
+    return record_continue(options->name, options->mountpoint, nonce);
+}
+
 static bool make_parts(struct mount *mount, const struct mount_options *options)
 {
     const struct client_options reach = {.servers = options->servers,
@@ -359,8 +370,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .backups = backups_new(),
         .owners = owners_new(options->handover),
         .fence = fence_new(options->lost, options->handover),
-        .record = options->former_name ? record_open(options->former_name, options->former_mountpoint)
-                                       : record_open(options->name, options->mountpoint),
+        .record = find_record(options),
         .memory = options->memory ? options->memory : DEFAULT_VIEW_BYTES,
         .writes_through = options->writes_through,
         .read_only = options->read_only,

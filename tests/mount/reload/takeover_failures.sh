@@ -71,6 +71,27 @@ for kill in {check,drain,start}:{KILL:NEW,TERM:NEW,KILL:CANDIDATE} drain:KILL:OL
 done
 check "the old process is still ready" is_ready "$SERVING"
 
+# A killed worker keeps the lock of the record while cgroup v1 freezes its container. This shell stands in for that worker.
+begin_takeover start
+record=$(grep -lsx "mountpoint $A" /run/pactfs/*)
+exec 5<"$record"
+flock 5
+kill_hard "$NEW"
+check "holders are still recorded after such a worker" flock "$A/lock" grep '^+ ' "$record"
+check "the record is a new file" test ! "$record" -ef /dev/fd/5
+exec 5<&-
+
+occupy
+previous=$SERVING
+begin_takeover start
+stop_pactd
+thaw
+start_pactd 3>&-
+check "a takeover outlasts an outage in its pause" serves "$NEW"
+end_process "$previous"
+eventually sync "$B" || fail "the other host does not return"
+check "all is kept" has_survived all
+
 for kill in {check,drain,start,claim}:TERM {start,claim}:{KILL,STOP}; do
     occupy
     previous=$SERVING
