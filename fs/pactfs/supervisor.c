@@ -8,8 +8,8 @@
  *     next; so a worker's first thread never asks the mount for anything.
  *  3. What a worker must know of the one before is in the handover (fs/mount/base/handover.h), which belongs to this
  *     process. This process reads only what it needs to decide whether another worker can go on.
- *  4. This process touches neither the mount nor the network, has one thread, and waits in one place except in a
- * takeover.
+ *  4. This process touches neither the mount nor the network, has one thread, and waits in one place. Only a
+ *     takeover has waits of its own.
  *  5. A worker does not outlive this process: the mount then answers ENOTCONN. It is not unmounted: no program is to
  *     write into the directory below.
  *
@@ -108,8 +108,7 @@ static bool has_drained(const struct supervisor *supervisor)
 }
 
 /* Only a worker that serves can end the session cleanly. So signals stay pending while a reload changes the workers.
- * They also wait for a successor that has arrived, because they are then meant for this process and not for the mount.
- */
+ * They also wait for a successor that has arrived, because that successor can keep the mount alive. */
 static bool defers_signals(const struct supervisor *supervisor)
 {
     const struct reload *reload = &supervisor->reload;

@@ -56,6 +56,8 @@ check "a worker that cannot start says why" is_refused 1 'not a regular file' -o
 check "all is kept" has_survived all
 
 echo "# kills"
+count_failures() { grep -c 'the reload has failed' "$WORK/$SERVING.log"; }
+has_more_failures() { (($(count_failures) > $1)); }
 for kill in {check,drain,start}:{KILL:NEW,TERM:NEW,KILL:CANDIDATE} drain:KILL:OLD claim:KILL:NEW; do
     IFS=: read -r step signal victim <<<"$kill"
     kept=all
@@ -63,9 +65,11 @@ for kill in {check,drain,start}:{KILL:NEW,TERM:NEW,KILL:CANDIDATE} drain:KILL:OL
     [[ $kept == all ]] || needs resent_calls || continue
     occupy
     begin_takeover "$step"
+    failures=$(count_failures)
     kill "-$signal" "${!victim}"
     kill -CONT "$OLD" "$NEW" 2>/dev/null
     check "$kill: the new process fails" not wait "$NEW"
+    eventually has_more_failures "$failures" || fail "$kill: the old process does not notice"
     eventually has_ended "$CANDIDATE" || fail "$kill: the candidate is left"
     check "$kill: $kept is kept" has_survived $kept
 done
