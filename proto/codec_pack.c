@@ -224,6 +224,7 @@ static Pact__TakeSession *pack_take_session(struct arena *arena, const struct op
     to->timeout_ms = from->timeout_ms;
     to->ids = pack_bytes(from->ids);
     to->taker = from->taker;
+    to->principal = from->principal;
     return to;
 }
 

@@ -73,6 +73,21 @@ static int form_check_peer_message(const struct peer_message *message)
 
 /* --- packing --- */
 
+static void pack_switch(const struct peer_switch *from, Pact__PeerHello *to)
+{
+    to->origin_zxid = from->origin_zxid;
+    to->is_pending = from->is_pending;
+    to->keeps_way_back = from->keeps_way_back;
+    to->digest = from->digest;
+    to->cluster_hash = from->cluster_hash;
+    to->keys_digest = from->keys_digest;
+    to->seat_server = from->seat.server;
+    to->seat_votes = from->seat.votes;
+    to->seat_quorum = from->seat.quorum;
+    to->seat_voters = from->seat.voters;
+    to->seat_keys_zxid = from->seat.keys_zxid;
+}
+
 static Pact__PeerHello *pack_hello(struct arena *arena, const struct peer_hello *from)
 {
     NEW(Pact__PeerHello, peer_hello);
@@ -91,6 +106,7 @@ static Pact__PeerHello *pack_hello(struct arena *arena, const struct peer_hello 
     to->adopts = from->adopts;
     to->recovers = from->recovers;
     to->sends_beacons = from->sends_beacons;
+    pack_switch(&from->switched, to);
     return to;
 }
 
@@ -237,6 +253,21 @@ int encode_peer_message(const struct peer_message *message, struct buffer *to)
 
 /* --- unpacking --- */
 
+static void unpack_switch(const Pact__PeerHello *from, struct peer_switch *to)
+{
+    to->origin_zxid = from->origin_zxid;
+    to->is_pending = from->is_pending;
+    to->keeps_way_back = from->keeps_way_back;
+    to->digest = from->digest;
+    to->cluster_hash = from->cluster_hash;
+    to->keys_digest = from->keys_digest;
+    to->seat.server = from->seat_server;
+    to->seat.votes = from->seat_votes;
+    to->seat.quorum = from->seat_quorum;
+    to->seat.voters = from->seat_voters;
+    to->seat.keys_zxid = from->seat_keys_zxid;
+}
+
 static bool unpack_hello(const Pact__PeerHello *from, struct peer_hello *to)
 {
     to->id = from->id;
@@ -252,6 +283,7 @@ static bool unpack_hello(const Pact__PeerHello *from, struct peer_hello *to)
     to->adopts = from->adopts;
     to->recovers = from->recovers;
     to->sends_beacons = from->sends_beacons;
+    unpack_switch(from, &to->switched);
     return unpack_fixed(from->cluster, to->cluster, sizeof to->cluster) &&
            unpack_fixed(from->identity, to->identity, sizeof to->identity);
 }

@@ -382,7 +382,8 @@ static bool unpack_any(struct arena *arena, const Pact__Request *from, struct re
     case PACT__REQUEST__REQUEST_TAKE_SESSION:
         to->kind = OP_TAKE_SESSION;
         to->take_session = (struct op_take_session){from->take_session->session, from->take_session->timeout_ms,
-                                                    unpack_bytes(from->take_session->ids), from->take_session->taker};
+                                                    unpack_bytes(from->take_session->ids), from->take_session->taker,
+                                                    from->take_session->principal};
         return true;
     case PACT__REQUEST__REQUEST_ADD_ID:
         to->kind = OP_ADD_ID;

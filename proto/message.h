@@ -191,10 +191,20 @@ struct message_member {
 
 /* What a replica offers to ZooKeeper's clients. */
 enum zookeeper_feature {
-    ZOOKEEPER_KNOWN = 1, /* always set, except by replicas of earlier releases */
-    ZOOKEEPER_PORT = 2,  /* The replica has a ZooKeeper port. */
-    ZOOKEEPER_SASL = 4,  /* Clients can authenticate with SASL. */
-    ZOOKEEPER_X509 = 8   /* A TLS port checks the certificates of clients. */
+    ZOOKEEPER_KNOWN = 1,    /* always set, except by replicas of earlier releases */
+    ZOOKEEPER_PORT = 2,     /* The replica has a ZooKeeper port. */
+    ZOOKEEPER_SASL = 4,     /* Clients can authenticate with SASL. */
+    ZOOKEEPER_X509 = 8,     /* A TLS port checks the certificates of clients. */
+    ZOOKEEPER_WAY_BACK = 16 /* This replica or a connected member has --zookeeper-way-back. */
+};
+
+/* The place that a member's host had in ZooKeeper's ensemble when `pactctl from-zookeeper` converted its files. */
+struct zk_seat {
+    uint64_t server;    /* its myid */
+    bool votes;         /* It was no observer. */
+    uint32_t quorum;    /* So many voters include one of each quorum. It is 0 if the host has converted nothing. */
+    uint64_t voters;    /* a hash of the ids of all voters */
+    uint64_t keys_zxid; /* the zxid of the replica's former state, from which the keys were taken */
 };
 
 struct message_status {

@@ -31,6 +31,17 @@ enum peer_message_kind {
     PEER_CLOCK = 15,          /* between any two that know state version 12: `clock` */
 };
 
+/* What a replica says of a switch from ZooKeeper (replica/state/zk_origin.h). */
+struct peer_switch {
+    uint64_t origin_zxid; /* zk_origin.zxid */
+    bool keeps_way_back;  /* --zookeeper-way-back */
+    bool is_pending;      /* The remaining fields are set only for a pending state. */
+    uint64_t digest;
+    uint64_t cluster_hash; /* of zk_origin.cluster; 0 if that is all zeros */
+    uint64_t keys_digest;  /* state_keys_digest */
+    struct zk_seat seat;
+};
+
 struct peer_hello {
     uint32_t id;
     uint8_t cluster[CLUSTER_ID_BYTES];        /* zeros: none yet */
@@ -47,6 +58,7 @@ struct peer_hello {
     bool adopts;        /* It asks for the address that `members` gives it (--adopt). */
     bool recovers;      /* It is about to go on alone (--recover). */
     bool sends_beacons; /* It sends beacons while it waits for its disk, and reports its delay. */
+    struct peer_switch switched;
 };
 
 struct peer_refused {

@@ -389,6 +389,7 @@ struct op_take_session {
     uint32_t timeout_ms; /* the session's new timeout */
     struct bytes ids;    /* replace the session's ids; not empty */
     uint64_t taker;      /* a random number by which a replica recognizes its own entry; the state does not keep it */
+    uint64_t principal;  /* the new principal of a session from ZooKeeper; otherwise 0 (state version 17) */
 };
 
 /*

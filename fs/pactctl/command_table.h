@@ -12,6 +12,7 @@ enum command_group {
     GROUP_HOSTS,
     GROUP_KEYS,
     GROUP_CLUSTER,
+    GROUP_ZOOKEEPER,
     GROUP_SHELL,
     GROUPS
 };

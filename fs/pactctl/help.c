@@ -31,8 +31,9 @@ static void print_options(void)
 void print_help(const struct command *command)
 {
     static const char *const groups[GROUPS] = {
-        [GROUP_READ] = "Read",   [GROUP_WRITE] = "Write", [GROUP_TREES] = "Whole trees", [GROUP_LOCKS] = "Locks",
-        [GROUP_HOSTS] = "Hosts", [GROUP_KEYS] = "Keys",   [GROUP_CLUSTER] = "Cluster",   [GROUP_SHELL] = "Shell"};
+        [GROUP_READ] = "Read",       [GROUP_WRITE] = "Write",         [GROUP_TREES] = "Whole trees",
+        [GROUP_LOCKS] = "Locks",     [GROUP_HOSTS] = "Hosts",         [GROUP_KEYS] = "Keys",
+        [GROUP_CLUSTER] = "Cluster", [GROUP_ZOOKEEPER] = "ZooKeeper", [GROUP_SHELL] = "Shell"};
     if (command != NULL) {
         printf("usage: pactctl [OPTION]… %s %s\n\n", command->name, command->arguments);
         print_indented(command->help, 2);

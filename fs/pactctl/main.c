@@ -61,6 +61,8 @@ static const struct option options[] = {
     {"exit-code", no_argument, NULL, OF_COMMANDS},
     {"show-private", no_argument, NULL, OF_COMMANDS},
     {"if-plan", required_argument, NULL, OF_COMMANDS},
+    {"anew", no_argument, NULL, OF_COMMANDS},
+    {"unit", required_argument, NULL, OF_COMMANDS},
     {"settle", required_argument, NULL, OF_COMMANDS},
     {"metrics", required_argument, NULL, OF_COMMANDS},
     {0},

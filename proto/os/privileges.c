@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -120,4 +121,16 @@ void privileges_leave_memory_out(void)
         /* On an old kernel, core dumps stay as they are. */
     }
     close(fd);
+}
+
+/* setfsuid drops the capability to read any file. It is restored, because keys and backups may belong to root. */
+void privileges_create_files_as(uid_t user, gid_t group)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    if (syscall(SYS_capget, &header, data) != 0)
+        return;
+    setfsgid(group);
+    setfsuid(user);
+    syscall(SYS_capset, &header, data);
 }

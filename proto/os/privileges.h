@@ -2,6 +2,8 @@
 #ifndef PACT_PRIVILEGES_H
 #define PACT_PRIVILEGES_H
 
+#include <sys/types.h>
+
 /*
  * Drops a replica's capabilities. Call it before any thread starts. A replica that root has started keeps those needed
  * for another user's files, ports below 1024, and its own priority. Steps that the kernel does not support are skipped.
@@ -19,5 +21,9 @@ void privileges_forbid(void);
  * stopped. Child processes inherit the setting.
  */
 void privileges_leave_memory_out(void);
+
+/* Gives the files that this thread creates from now on to another user. It has no effect without root's capabilities.
+ */
+void privileges_create_files_as(uid_t user, gid_t group);
 
 #endif

@@ -206,6 +206,7 @@ static void take_policy(const struct raw *raw, struct options *options)
     take_supers(raw->zookeeper_super, policy);
     take_max_write(raw->zookeeper_max_write, &policy->max_write_bytes);
     take_sasl(raw, policy);
+    policy->keeps_way_back = take_flag("zookeeper-way-back", raw->zookeeper_way_back);
 }
 
 void options_free_zookeeper(struct options *options)

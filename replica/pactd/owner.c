@@ -4,14 +4,12 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
-#include <linux/capability.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "proto/os/privileges.h"
 #include "replica/store/format.h"
 
 static bool is_replica_file(const char *name)
@@ -65,18 +63,6 @@ static bool stat_above(const char *directory, struct stat *above)
     return stat(at, above) == 0;
 }
 
-/* setfsuid drops the capability to read any file. It is restored, because keys and backups may belong to root. */
-static void create_files_as(const struct stat *owner)
-{
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
-    if (syscall(SYS_capget, &header, data) != 0)
-        return;
-    setfsgid(owner->st_gid);
-    setfsuid(owner->st_uid);
-    syscall(SYS_capset, &header, data);
-}
-
 void owner_take(const char *directory, bool repairs)
 {
     struct stat owner;
@@ -86,5 +72,5 @@ void owner_take(const char *directory, bool repairs)
     if (owned_by_root && (!repairs || !stat_above(directory, &owner) || owner.st_uid == 0))
         return;
     transfer_files(directory, &owner, owned_by_root);
-    create_files_as(&owner);
+    privileges_create_files_as(owner.st_uid, owner.st_gid);
 }

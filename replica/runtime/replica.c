@@ -13,6 +13,7 @@
 #include "proto/base/number.h"
 #include "proto/os/descriptors.h"
 #include "proto/os/priority.h"
+#include "replica/backup/switch_journal.h"
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/key_file.h"
@@ -348,6 +349,8 @@ static int open_parts(struct replica *replica, const struct replica_options *opt
     int code = refuse_embedded(options->data, text, text_len);
     if (code == ERR_OK)
         code = open_disk(replica, options->data, text, text_len);
+    if (code == ERR_OK)
+        code = switch_admit_replica(options->data, &replica->ensemble.seat, text, text_len);
     if (code != ERR_OK)
         return code;
     code = load(replica, options, why, sizeof why);

@@ -16,7 +16,8 @@ enum {
     SEED_TIME_BASE,
     SEED_LIMITS,
     SEED_FILE_LIMIT,
-    SEED_DRAFT
+    SEED_DRAFT,
+    SEED_ZK_ORIGIN
 };
 
 uint64_t digest_node(const struct node *node)
@@ -57,6 +58,13 @@ static uint64_t digest_globals(const struct state *state)
     return globals + (len > 0 ? hash_bytes(record, len, SEED_TIME_BASE) : 0);
 }
 
+static uint64_t digest_zk_origin(const struct state *state)
+{
+    uint8_t record[RECORD_HEAD_MAX_BYTES];
+    const size_t len = record_zk_origin(state, record);
+    return len > 0 ? hash_bytes(record, len, SEED_ZK_ORIGIN) : 0;
+}
+
 static uint64_t digest_members(const struct state *state)
 {
     uint64_t sum = 0;
@@ -88,7 +96,7 @@ uint64_t digest_all_principals(const struct state *state)
 uint64_t state_digest(const struct state *state)
 {
     return state->nodes_sum + state->sessions_sum + state->locks.sum + state->principals_sum + state->credentials.sum +
-           digest_globals(state) + digest_members(state) + digest_limits(state);
+           digest_globals(state) + digest_members(state) + digest_limits(state) + digest_zk_origin(state);
 }
 
 static uint64_t results_sum(const struct session *session)

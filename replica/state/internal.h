@@ -32,6 +32,7 @@
 #include "replica/state/times.h"
 #include "replica/state/tree_limit.h"
 #include "replica/state/view.h"
+#include "replica/state/zk_origin.h"
 
 /* --- sessions --- */
 
@@ -50,7 +51,8 @@ struct account {
 
 struct session {
     struct link by_id, by_nonce;
-    struct hook order; /* in state.sessions, by id */
+    struct hook order;  /* in state.sessions, by id */
+    struct branch rank; /* in state.session_ranks */
     struct hook owned, unborn;
     struct hook held, waits;  /* its locks */
     struct session_info info; /* .ephemerals and .locks are derived */
@@ -116,13 +118,15 @@ struct state {
     struct table sessions_by_id, sessions_by_nonce;
     struct treap accounts; /* of those principals that have sessions */
     struct node *root;
-    struct hook sessions; /* all, by id */
-    struct treap due;     /* znodes with a TTL and containers: expiry.c */
-    uint64_t unborn;      /* how many files are in their sessions' lists of unborn ones */
-    struct treap named;   /* znodes that took a hard link's place, by the id of that */
+    struct hook sessions;       /* all, by id */
+    struct treap session_ranks; /* finds the place of a new session in that list */
+    struct treap due;           /* znodes with a TTL and containers: expiry.c */
+    uint64_t unborn;            /* how many files are in their sessions' lists of unborn ones */
+    struct treap named;         /* znodes that took a hard link's place, by the id of that */
     uint64_t zxid;
     int64_t stamp_ns;
     struct time_base time_base;
+    struct zk_origin zk_origin;
     uint64_t next_id, next_session;
     uint32_t version;
     uint8_t cluster[CLUSTER_ID_BYTES];
@@ -239,12 +243,13 @@ int tree_limit_read(struct bytes from, struct state *state); /* ERR_OK or ERR_CO
 void session_init(struct state *state); /* the tables */
 struct session *session_find(const struct state *state, uint64_t id);
 struct session *session_find_nonce(const struct state *state, const uint8_t *nonce);
+/* Returns whether this state can have given out the id, or has taken the session from ZooKeeper. */
+bool session_id_is_valid(const struct state *state, const struct session_info *info);
 struct session *session_new(struct state *state, const struct session_info *info); /* not yet in the digest */
 /* Returns the account that such a session belongs to; NULL: it would be the first. */
 struct account *session_account(const struct state *state, const struct session_info *info);
 /* Moves a session that has no locks to the account of another principal. */
 void session_set_principal(struct state *state, struct session *session, uint64_t principal);
-void session_sort(struct state *state); /* by id: new ones are so by themselves, those of a snapshot not */
 void session_remove(struct state *state, struct session *session); /* owns nothing any more */
 void session_free(struct session *session);
 /* Around each change of what digest_session covers; the first lets cursors write it as it was. */

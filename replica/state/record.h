@@ -32,12 +32,14 @@ size_t record_session(const struct session *session, uint8_t to[RECORD_HEAD_MAX_
 size_t record_result(uint64_t number, const struct kept_result *result, uint8_t to[RECORD_RESULT_MAX_BYTES]);
 size_t record_globals(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_time_base(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]); /* 0: there is none */
+size_t record_zk_origin(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]); /* 0: there is none */
 size_t record_member(const struct member_info *member, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_principal(const struct principal_info *info, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 size_t record_membership(const struct state *state, uint8_t to[RECORD_HEAD_MAX_BYTES]); /* the text follows */
 size_t record_lock(const struct lock *lock, uint8_t to[RECORD_HEAD_MAX_BYTES]);
 
-/* Reads what record_time_base wrote. Returns ERR_OK or ERR_CORRUPT. */
+/* These read what record_time_base and record_zk_origin wrote. They return ERR_OK or ERR_CORRUPT. */
 int record_read_time_base(struct bytes from, struct state *state);
+int record_read_zk_origin(struct bytes from, struct state *state);
 
 #endif

@@ -65,24 +65,14 @@ struct session *session_next(const struct state *state, const struct session *se
     return session_at(state, session->order.next);
 }
 
-static int compare_ids(const void *a, const void *b)
+/* The ids of sessions from ZooKeeper are higher than those of new sessions, and a snapshot has its sessions in any
+ * order. */
+static void insert_by_id(struct state *state, struct session *session)
 {
-    uint64_t first = (*(struct session *const *)a)->info.id, second = (*(struct session *const *)b)->info.id;
-    return (first > second) - (first < second);
-}
-
-void session_sort(struct state *state)
-{
-    size_t count = 0;
-    struct session **list = mem_new((state->sessions_by_id.count + 1) * sizeof(*list));
-    for (struct session *session = session_first(state); session != NULL; session = session_next(state, session))
-        list[count++] = session;
-    qsort(list, count, sizeof(*list), compare_ids);
-    for (size_t i = 0; i < count; i++) {
-        hook_remove(&list[i]->order);
-        hook_insert(&list[i]->order, &state->sessions);
-    }
-    free(list);
+    struct branch *next = treap_from(&state->session_ranks, session->info.id);
+    hook_insert(&session->order, next == NULL ? &state->sessions : &CONTAINER_OF(next, struct session, rank)->order);
+    session->rank.key = session->info.id;
+    treap_insert(&state->session_ranks, &session->rank);
 }
 
 static uint64_t account_key(const struct session_info *info)
@@ -108,6 +98,13 @@ static struct account *join_account(struct state *state, const struct session_in
     return account;
 }
 
+bool session_id_is_valid(const struct state *state, const struct session_info *info)
+{
+    if (info->id < state->next_session)
+        return info->id != 0;
+    return session_is_from_zookeeper(state, info);
+}
+
 struct session *session_new(struct state *state, const struct session_info *info)
 {
     struct session *session = mem_new(sizeof *session);
@@ -118,7 +115,7 @@ struct session *session_new(struct state *state, const struct session_info *info
     hook_init(&session->unborn);
     hook_init(&session->held);
     hook_init(&session->waits);
-    hook_insert(&session->order, &state->sessions);
+    insert_by_id(state, session);
     table_insert(&state->sessions_by_id, &session->by_id);
     table_insert(&state->sessions_by_nonce, &session->by_nonce);
     return session;
@@ -155,6 +152,7 @@ void session_remove(struct state *state, struct session *session)
     draft_end(state, session);
     snapshot_skip_session(state, session);
     hook_remove(&session->order);
+    treap_remove(&state->session_ranks, &session->rank);
     table_remove(&state->sessions_by_id, &session->by_id);
     table_remove(&state->sessions_by_nonce, &session->by_nonce);
     if (session->account->sessions == 1)

@@ -33,6 +33,8 @@ struct snapshot_cursor {
     struct session *next_session; /* the sweep over the sessions; NULL: done */
     uint64_t next_locked;         /* the sweep over the znodes with locks: all from this id on */
     struct record_queue queue;
+    const struct node *(*next_node)(void *arg); /* replaces the sweep over the znodes; may be NULL */
+    void *next_arg;
 };
 
 static void write_node(struct snapshot_cursor *cursor, const struct node *node)
@@ -81,6 +83,14 @@ static void write_time_base(struct snapshot_cursor *cursor)
     const size_t len = record_time_base(cursor->state, head);
     if (len > 0)
         record_queue_add(&cursor->queue, RECORD_TIME_BASE, &(struct payload){.head = {head, len}});
+}
+
+static void write_zk_origin(struct snapshot_cursor *cursor)
+{
+    uint8_t head[RECORD_HEAD_MAX_BYTES];
+    const size_t len = record_zk_origin(cursor->state, head);
+    if (len > 0)
+        record_queue_add(&cursor->queue, RECORD_ZK_ORIGIN, &(struct payload){.head = {head, len}});
 }
 
 static void write_list(struct snapshot_cursor *cursor, const struct hook *list)
@@ -212,6 +222,17 @@ static void sweep_nodes(struct snapshot_cursor *cursor)
     cursor->swept = cursor->position == 0;
 }
 
+static void take_next_node(struct snapshot_cursor *cursor)
+{
+    const struct node *node = cursor->next_node(cursor->next_arg);
+    cursor->swept = node == NULL;
+    if (node == NULL)
+        return;
+    write_node(cursor, node);
+    cursor->nodes++;
+    cursor->digest += digest_node(node);
+}
+
 /* Brings something into the queue, if there is anything left. */
 static void refill(struct snapshot_cursor *cursor)
 {
@@ -220,6 +241,8 @@ static void refill(struct snapshot_cursor *cursor)
             sweep_session(cursor);
         else if (sweep_locks(cursor))
             continue;
+        else if (!cursor->swept && cursor->next_node != NULL)
+            take_next_node(cursor);
         else if (!cursor->swept)
             sweep_nodes(cursor);
         else
@@ -242,6 +265,11 @@ size_t snapshot_read(struct snapshot_cursor *cursor, void *to, size_t cap)
 
 struct snapshot_cursor *snapshot_begin(struct state *state)
 {
+    return snapshot_begin_from(state, NULL, NULL);
+}
+
+struct snapshot_cursor *snapshot_begin_from(struct state *state, const struct node *(*next)(void *arg), void *arg)
+{
     size_t slot = 0;
     while (slot < LIMIT_SNAPSHOT_CURSORS && state->cursors[slot] != NULL)
         slot++;
@@ -250,13 +278,16 @@ struct snapshot_cursor *snapshot_begin(struct state *state)
     struct snapshot_cursor *cursor = mem_new(sizeof *cursor);
     cursor->state = state;
     cursor->zxid = state->zxid;
-    cursor->nodes = state_nodes(state);
+    cursor->next_node = next;
+    cursor->next_arg = arg;
+    cursor->nodes = next == NULL ? state_nodes(state) : 0;
     cursor->digest = state_digest(state);
     cursor->next_session = session_first(state);
     record_queue_init(&cursor->queue);
     state->cursors[slot] = cursor;
     write_globals(cursor);
     write_time_base(cursor);
+    write_zk_origin(cursor);
     write_members(cursor);
     write_principals(cursor);
     write_limits(cursor);

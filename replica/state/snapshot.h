@@ -27,7 +27,8 @@ enum record_kind {
     RECORD_LIMITS = 10,
     RECORD_FILE_LIMIT = 11,
     RECORD_DRAFT = 12,
-    RECORD_CREDENTIAL = 13 /* from state version 14 on: record_credential */
+    RECORD_CREDENTIAL = 13, /* from state version 14 on: record_credential */
+    RECORD_ZK_ORIGIN = 14   /* from state version 17 on, at most one, before sessions and keys: record_zk_origin */
 };
 
 #define SNAPSHOT_MAGIC "pactsnap"

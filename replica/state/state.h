@@ -75,6 +75,7 @@ enum {
     STATE_VERSION_SEEN_READERS = 16,   /* CREDENTIAL_SEEN without a session */
     STATE_VERSION_SESSION_IDS = 17,    /* op_create_session.least_id */
     STATE_VERSION_RESTORED_MODES = 17, /* op_restore.replace changes the mode together with the ACL list */
+    STATE_VERSION_ZK_ORIGIN = 17,      /* zk_origin.h, and op_take_session.principal */
 };
 
 struct state;
@@ -376,6 +377,9 @@ void state_each_ephemeral(const struct state *state, uint64_t session, bool (*vi
  * been read waits in memory. */
 struct snapshot_cursor;
 struct snapshot_cursor *snapshot_begin(struct state *state);
+/* Writes a tree that is never in memory as a whole. The state has all but the znodes. `next` returns each znode once,
+ * borrowed until its next call, and then NULL. Of a znode's parent, only the id is read. */
+struct snapshot_cursor *snapshot_begin_from(struct state *state, const struct node *(*next)(void *arg), void *arg);
 uint64_t snapshot_zxid(const struct snapshot_cursor *cursor);
 /* The stamp of the state that such bytes begin. False: they are none, or too few. */
 bool snapshot_stamp(struct bytes beginning, int64_t *stamp_ns);

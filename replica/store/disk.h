@@ -45,6 +45,9 @@ struct disk {
 int disk_make_directory(const char *directory);
 /* The real one, on a directory made if missing and locked: -EBUSY if another process has it. */
 int disk_posix_open(const char *directory, struct disk *disk);
+/* Opens an existing directory without its lock, so that a store can be read while a replica may use it. Writes and
+ * removals do nothing, and no file can be created. */
+int disk_posix_inspect(const char *directory, struct disk *disk);
 void disk_posix_close(struct disk *disk);
 
 #endif

@@ -6,6 +6,7 @@
 #include "replica/store/disk.h"
 
 #include "proto/base/limits.h"
+#include "proto/base/memory.h"
 #include "replica/store/disk_wait.h"
 
 #include <dirent.h>
@@ -288,6 +289,23 @@ static void posix_free(struct posix *posix)
     free(posix);
 }
 
+static struct disk disk_of(struct posix *posix)
+{
+    return (struct disk){.self = posix,
+                         .open = open_file,
+                         .close = close_file,
+                         .size = file_bytes,
+                         .read = read_at,
+                         .write = write_at,
+                         .allocate = allocate,
+                         .sync = sync_file,
+                         .rename = rename_file,
+                         .unlink = unlink_file,
+                         .sync_directory = sync_directory,
+                         .list = list,
+                         .room = room};
+}
+
 int disk_posix_open(const char *directory, struct disk *disk)
 {
     int rc = disk_make_directory(directory);
@@ -302,19 +320,43 @@ int disk_posix_open(const char *directory, struct disk *disk)
         posix_free(posix);
         return rc;
     }
-    *disk = (struct disk){.self = posix,
-                          .open = open_file,
-                          .close = close_file,
-                          .size = file_bytes,
-                          .read = read_at,
-                          .write = write_at,
-                          .allocate = allocate,
-                          .sync = sync_file,
-                          .rename = rename_file,
-                          .unlink = unlink_file,
-                          .sync_directory = sync_directory,
-                          .list = list,
-                          .room = room};
+    *disk = disk_of(posix);
+    return 0;
+}
+
+static int open_to_read(void *self, const char *name, enum disk_open how, struct disk_file **file)
+{
+    return how == DISK_CREATE ? -EROFS : open_file(self, name, DISK_READ, file);
+}
+
+static int skip_write(void *self, struct disk_file *file, uint64_t offset, const void *from, size_t len)
+{
+    (void)self, (void)file, (void)offset, (void)from, (void)len;
+    return 0;
+}
+
+static int skip_unlink(void *self, const char *name)
+{
+    (void)self, (void)name;
+    return 0;
+}
+
+static int refuse_rename(void *self, const char *from, const char *to)
+{
+    (void)self, (void)from, (void)to;
+    return -EROFS;
+}
+
+int disk_posix_inspect(const char *directory, struct disk *disk)
+{
+    const struct posix posix = {.directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), .lock = -1};
+    if (posix.directory < 0)
+        return -errno;
+    *disk = disk_of(mem_copy(&posix, sizeof posix));
+    disk->open = open_to_read;
+    disk->write = skip_write;
+    disk->unlink = skip_unlink;
+    disk->rename = refuse_rename;
     return 0;
 }
 

@@ -14,7 +14,7 @@
 
 enum { META_SEGMENT_SECTORS, META_BEGUN, META_ACCEPTED, META_CURRENT, META_VOTER, META_SEAT, META_NOTES };
 /* Bits of META_NOTES, whose upper half is `adopted`. Earlier releases ignore the field, and write a zero there. */
-enum { NOTES_KEPT = 1, NOTES_RECOVERED = 2, NOTES_SUPERSEDED = 4 };
+enum { NOTES_KEPT = 1, NOTES_RECOVERED = 2, NOTES_SUPERSEDED = 4, NOTES_ROLL_CALLED = 8, NOTES_FOUNDERS_VOTED = 16 };
 enum { NOTES_REPEATS_SHIFT = 8 }; /* This byte counts the recoveries after the first. Earlier releases ignore it. */
 /* Values of META_VOTER; pages from before there was such a field have a zero there. */
 enum { VOTER_UNSAID, VOTER_NO, VOTER_YES };
@@ -61,8 +61,9 @@ static struct member_ids member_ids_of(uint64_t field)
 
 static uint64_t notes_pack(struct start_notes notes)
 {
-    const unsigned bits =
-        NOTES_KEPT | (notes.recovered ? NOTES_RECOVERED : 0) | (notes.superseded ? NOTES_SUPERSEDED : 0);
+    const unsigned bits = NOTES_KEPT | (notes.recovered ? NOTES_RECOVERED : 0) |
+                          (notes.superseded ? NOTES_SUPERSEDED : 0) | (notes.roll_called ? NOTES_ROLL_CALLED : 0) |
+                          (notes.founders_voted ? NOTES_FOUNDERS_VOTED : 0);
     const unsigned repeats = notes.recovered > 0 ? notes.recovered - 1u : 0;
     return (uint64_t)notes.adopted << 32 | repeats << NOTES_REPEATS_SHIFT | bits;
 }
@@ -73,6 +74,8 @@ static struct start_notes notes_of(uint64_t field)
                                 .recovered =
                                     (uint8_t)(field & NOTES_RECOVERED ? (field >> NOTES_REPEATS_SHIFT) + 1 : 0),
                                 .superseded = (field & NOTES_SUPERSEDED) != 0,
+                                .roll_called = (field & NOTES_ROLL_CALLED) != 0,
+                                .founders_voted = (field & NOTES_FOUNDERS_VOTED) != 0,
                                 .adopted = (uint32_t)(field >> 32)};
 }
 

@@ -107,10 +107,12 @@ int store_set_member_ids(struct store *store, struct member_ids member_ids); /* 
 
 /* What earlier starts of the replica have left for the next one. All zero in a new data directory. */
 struct start_notes {
-    bool kept;         /* The program that last wrote here before store_open keeps these notes. */
-    uint8_t recovered; /* So many requests for --recover must not act again. */
-    bool superseded;   /* Another ensemble has taken the place of the one that wrote here. */
-    uint32_t adopted;  /* stands for the --adopt that must not act again; 0: there is none */
+    bool kept;           /* The program that last wrote here before store_open keeps these notes. */
+    uint8_t recovered;   /* So many requests for --recover must not act again. */
+    bool superseded;     /* Another ensemble has taken the place of the one that wrote here. */
+    bool roll_called;    /* All members had brought a state from ZooKeeper, so their ensemble may have begun. */
+    bool founders_voted; /* Each of those members had been a voter of ZooKeeper. */
+    uint32_t adopted;    /* stands for the --adopt that must not act again; 0: there is none */
 };
 struct start_notes store_start_notes(const struct store *store);
 int store_set_start_notes(struct store *store, struct start_notes notes); /* durable on ERR_OK */

@@ -12,6 +12,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/apply/changes.h"
+#include "replica/state/zk_origin.h"
 #include "replica/view/subscriptions_internal.h"
 
 /* One allocation holds the entry, its changes, its places and its names. */
@@ -356,7 +357,7 @@ void subscriber_write_missed(struct subscriptions *subscriptions, struct subscri
 {
     if (subscriptions->past_to != state_zxid(state))
         begin_past_at(subscriptions, state_zxid(state));
-    if (zxid >= subscriptions->past_from) {
+    if (zxid >= subscriptions->past_from && !state_has_replaced(state, zxid)) {
         const size_t owed = subscriber->owed.len;
         struct past_entry *entry = first_after(subscriptions, zxid);
         struct old_tree tree = index_places(state, entry);

@@ -28,6 +28,8 @@ static bool may_stand(const struct zab *zab)
 {
     if (zab->full || !is_listed(zab, zab->id, zab->tag) || slowness_abstains(zab))
         return false;
+    if (history_last(&zab->history) == zab->restored && zab->restored < zab->least_to_lead)
+        return false;
     if (zab->bootstrap || zab_alone(zab))
         return true;
     return zab->epochs.voter && history_last(&zab->history) != 0 && quorum_linked(zab);

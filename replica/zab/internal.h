@@ -71,11 +71,11 @@ struct zab {
     struct peer peers[ZAB_PEERS]; /* all that are listed or linked; they move only between two steps */
     struct zab_epochs epochs;     /* as they are on disk once the actions so far are carried out */
     struct history history;
-    uint64_t restored;           /* as in zab_options */
-    uint64_t durable, committed; /* committed ≤ durable ≤ the history's last */
-    uint64_t commit;             /* the term's commit point, as far as it is known here; may be ahead of `durable` */
-    int64_t stamp_ns;            /* the last one */
-    uint64_t stamped_at_ns;      /* by running_ns: when it was given, or came here */
+    uint64_t restored, least_to_lead; /* as in zab_options */
+    uint64_t durable, committed;      /* committed ≤ durable ≤ the history's last */
+    uint64_t commit;        /* the term's commit point, as far as it is known here; may be ahead of `durable` */
+    int64_t stamp_ns;       /* the last one */
+    uint64_t stamped_at_ns; /* by running_ns: when it was given, or came here */
     uint64_t random;
     uint32_t counter_last;
     struct zab_timing timing;

@@ -214,6 +214,7 @@ struct zab *zab_new(const struct zab_options *options, uint64_t now_ms)
     zab->tag = options->tag;
     history_init(&zab->history, options);
     zab->restored = options->restored;
+    zab->least_to_lead = options->least_to_lead;
     zab->joins = options->joins;
     zab->may_be_even = options->may_be_even;
     zab->durable = history_last(&zab->history);

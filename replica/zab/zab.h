@@ -156,7 +156,8 @@ struct zab_options {
     uint64_t base, purged;
     const struct zab_run *runs;
     size_t run_count;
-    uint64_t restored;   /* the end of a history that was restored from a backup, if this ensemble has not begun yet */
+    uint64_t restored; /* the end of a history that was restored from a backup, if this ensemble has not begun yet */
+    uint64_t least_to_lead; /* The replica is no candidate while its history ends at `restored` and below this zxid. */
     bool joins;          /* An ensemble may exist already: the replica founds none, even if it is alone in the list. */
     bool may_be_even;    /* An even number of members may found the ensemble, because they were one before. */
     int64_t stamp_ns;    /* of the newest entry */

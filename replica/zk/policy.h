@@ -13,6 +13,7 @@ struct zk_policy {
     char *supers;    /* the digests of the superusers, with one USER:HASH on each line; may be NULL */
     struct authenticator *sasl; /* NULL if SASL is not configured */
     bool requires_sasl;         /* Clients must authenticate by SASL before any other request. */
+    bool keeps_way_back;        /* New sessions get the passwords that ZooKeeper accepts. */
     uint64_t max_write_bytes;   /* of a request that writes, without its length prefix; 0 sets no further limit */
 };
 

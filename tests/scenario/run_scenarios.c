@@ -71,11 +71,13 @@ static void set_disk(struct script *script, const struct words *words)
     }
 }
 
-/* restore ID ZXID: what a backup of another ensemble had, as a snapshot of that zxid */
+/* restore ID ZXID [LEAST]: what a backup of another ensemble had, as a snapshot of that zxid. LEAST is least_to_lead.
+ */
 static void restore_disk(struct script *script, const struct words *words)
 {
     struct tale_node *node = &script->tale->nodes[replica(script, words->at[1])];
     node->restored = zxid_of(words->at[2]);
+    node->least_to_lead = words->count > 3 ? zxid_of(words->at[3]) : 0;
     node->epochs.accepted = (uint32_t)(node->restored >> 32);
     tale_found(script->tale, node->id, node->restored);
     node->base = node->purged = node->log.count;
@@ -253,7 +255,7 @@ static void play(struct script *script, const struct words *words)
         play_power(script, words);
     else if (strcmp(words->at[0], "disk") == 0 && words->count > 2)
         set_disk(script, words);
-    else if (strcmp(words->at[0], "restore") == 0 && words->count == 3)
+    else if (strcmp(words->at[0], "restore") == 0 && (words->count == 3 || words->count == 4))
         restore_disk(script, words);
     else if (!play_pair(script, words) && !play_general(script, words))
         complain(script, "not understood", words->at[0]);

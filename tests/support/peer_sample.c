@@ -63,6 +63,17 @@ static void sample_hello(struct peer_sample *sample, struct peer_hello *hello)
     hello->adopts = random_number(sample) % 2 == 1;
     hello->recovers = random_number(sample) % 2 == 1;
     hello->sends_beacons = random_number(sample) % 2 == 1;
+    hello->switched.origin_zxid = random_number(sample);
+    hello->switched.is_pending = random_number(sample) % 2 == 1;
+    hello->switched.keeps_way_back = random_number(sample) % 2 == 1;
+    hello->switched.keys_digest = random_number(sample);
+    hello->switched.digest = random_number(sample);
+    hello->switched.cluster_hash = random_number(sample);
+    hello->switched.seat.server = random_number(sample);
+    hello->switched.seat.votes = random_number(sample) % 2 == 1;
+    hello->switched.seat.quorum = (uint32_t)random_number(sample);
+    hello->switched.seat.voters = random_number(sample);
+    hello->switched.seat.keys_zxid = random_number(sample);
 }
 
 static void sample_entries(struct peer_sample *sample, struct peer_entries *entries)
@@ -172,6 +183,12 @@ static void print_hello(FILE *to, const struct peer_hello *hello)
     print_bytes(to, hello->list);
     fprintf(to, " %" PRIu64 " %u %" PRIu64 " %d %d %d", hello->list_zxid, hello->leader, hello->last_zxid,
             hello->adopts, hello->recovers, hello->sends_beacons);
+    const struct peer_switch *said = &hello->switched;
+    const uint64_t numbers[] = {said->origin_zxid,  said->is_pending,  said->keeps_way_back, said->digest,
+                                said->cluster_hash, said->keys_digest, said->seat.server,    said->seat.votes,
+                                said->seat.quorum,  said->seat.voters, said->seat.keys_zxid};
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        fprintf(to, " %" PRIu64, numbers[i]);
 }
 
 static void print_entries(FILE *to, const struct peer_entries *entries)

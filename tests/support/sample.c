@@ -335,6 +335,7 @@ static void sample_other_request(struct sample *sample, struct request *to)
         to->take_session.timeout_ms = small(sample);
         to->take_session.ids = sample_bytes(sample, LIMIT_IDS_BYTES);
         to->take_session.taker = number(sample);
+        to->take_session.principal = number(sample);
         break;
     case OP_ADD_ID:
         to->add_id.ids = sample_bytes(sample, LIMIT_IDS_BYTES);

@@ -278,6 +278,7 @@ static void print_other_request(FILE *to, const struct request *from)
         PRINT(take_session.timeout_ms);
         PRINT_BYTES(take_session.ids);
         PRINT(take_session.taker);
+        PRINT(take_session.principal);
         break;
     case OP_ADD_ID:
         PRINT_BYTES(add_id.ids);

@@ -101,6 +101,7 @@ void tale_start(struct tale *tale, uint32_t id)
                                   .purged = tale_list_zxid(&node->log, node->purged),
                                   .runs = runs,
                                   .restored = node->restored,
+                                  .least_to_lead = node->least_to_lead,
                                   .seed = tale->random + id,
                                   .counter_last = tale->counter_last,
                                   .timing.silence_ms = tale->silence_ms};
@@ -135,7 +136,7 @@ void tale_wipe(struct tale *tale, uint32_t id)
     tale_power(tale, id);
     node->epochs = (struct zab_epochs){0};
     node->log.count = node->durable = node->base = node->purged = 0;
-    node->restored = 0;
+    node->restored = node->least_to_lead = 0;
     node->incarnation++;
 }
 

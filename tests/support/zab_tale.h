@@ -70,8 +70,8 @@ struct tale_node {
     /* On its disk. log.list has everything from the first entry on; what is before `base` stands for a snapshot. */
     struct zab_epochs epochs;
     struct tale_list log;
-    size_t durable, base, purged; /* counts */
-    uint64_t restored;            /* as in zab_options */
+    size_t durable, base, purged;     /* counts */
+    uint64_t restored, least_to_lead; /* as in zab_options */
     uint32_t incarnation;
     bool full; /* the next sync finds no space */
 

@@ -33,6 +33,8 @@ USABLE = usable_folders()
 def may_include(path, header):
     if header.endswith('.pb-c.h'):
         return path.startswith('proto/codec')
+    if folder_of(path) == 'fs/pactctl/switch' and folder_of(header) == 'replica/store':
+        return True  # A switch from or to ZooKeeper converts the store of a stopped replica.
     if header.startswith('replica/') and not path.startswith('replica/'):
         if path.startswith('proto/') or SHARED_WITH_FS.keys().isdisjoint({header, folder_of(header)}):
             return False

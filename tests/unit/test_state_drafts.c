@@ -227,7 +227,7 @@ static void a_draft_that_is_not_finished_leaves_nothing(void **state)
     assert_int_equal(apply_range(story, request, 0, 2), ERR_OK);
     story->session = 0;
     apply_one(story,
-              &(struct request){.kind = OP_TAKE_SESSION, .take_session = {client, 5000, {"ip:10.0.0.2", 12}, 1}});
+              &(struct request){.kind = OP_TAKE_SESSION, .take_session = {client, 5000, {"ip:10.0.0.2", 12}, 1, 0}});
     assert_int_equal(story->result.code, ERR_OK);
     assert_int_equal(story->state->draft_bytes, 0);
 }

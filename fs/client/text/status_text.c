@@ -88,6 +88,8 @@ void status_print_members(FILE *to, const struct message_status *status)
     for (size_t i = 0; i < status->member_count; i++)
         print_slow(to, &status->members[i]);
     print_held(to, status);
+    if (status->zookeeper & ZOOKEEPER_WAY_BACK)
+        fputs("zookeeper-way-back is on: the passwords of ZooKeeper sessions can be guessed\n", to);
     if (status->notice.len > 0)
         fprintf(to, "%.*s\n", (int)status->notice.len, (const char *)status->notice.at);
 }

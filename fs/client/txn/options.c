@@ -48,6 +48,7 @@ static const struct {
     {NULL, "--since", MOMENT},
     {NULL, "--to", MOMENT},
     {NULL, "--undo", "CLUSTER:ZXID[,ZXID…], as apply or revert has printed it"},
+    {NULL, "--unit", "the name of ZooKeeper's systemd unit"},
     {NULL, "--unseen", "a duration, such as 720h"},
     {"host", "--wait", "a duration, such as 2m"},
 };

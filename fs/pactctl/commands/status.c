@@ -29,7 +29,7 @@ static void print_json(const struct message_status *status)
     json_t *members = json_array();
     for (size_t i = 0; i < status->member_count; i++)
         json_array_append_new(members, member_json(&status->members[i]));
-    json_print(json_pack("{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b,s:I}", "leader",
+    json_print(json_pack("{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b,s:I,s:b}", "leader",
                          (json_int_t)status->leader, "epoch", (json_int_t)status->epoch, "members", members, "replica",
                          (json_int_t)status->replica, "cluster", cluster, "zxid", (json_int_t)status->zxid, "digest",
                          digest, "znodes", (json_int_t)status->nodes, "data_bytes", (json_int_t)status->data_bytes,
@@ -38,7 +38,8 @@ static void print_json(const struct message_status *status)
                          "state_version", (json_int_t)status->state_version, "uptime_ms", (json_int_t)status->uptime_ms,
                          "version", json_text(status->version.at, status->version.len), "notice",
                          json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0,
-                         "failure_tolerance", (json_int_t)status_failure_tolerance(status)));
+                         "failure_tolerance", (json_int_t)status_failure_tolerance(status), "zookeeper_way_back",
+                         (status->zookeeper & ZOOKEEPER_WAY_BACK) != 0));
 }
 
 static void print_delays(const struct message_status *status)

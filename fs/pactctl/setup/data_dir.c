@@ -14,6 +14,7 @@
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 #include "replica/backup/restored.h"
+#include "replica/backup/switch_journal.h"
 
 #define LOCK    "lock"
 #define META    "meta"
@@ -38,6 +39,16 @@ bool is_replica_file(const char *name)
 static bool is_side_file(const char *name)
 {
     return has_prefix(name, "audit-trail") || strcmp(name, "log.tmp") == 0 || strcmp(name, "snapshot.tmp") == 0;
+}
+
+bool is_store_file(const char *name)
+{
+    return is_replica_file(name) || is_side_file(name) || strcmp(name, SWITCH_GIVEN_BACK) == 0;
+}
+
+static bool is_set_aside(const char *name)
+{
+    return is_store_file(name) || has_prefix(name, SWITCH_PREFIX);
 }
 
 static int fail_on(const struct data_dir *data, const char *name)
@@ -161,8 +172,7 @@ static int move_files(const struct data_dir *data, int to)
         return fail_on(data, ".");
     int code = EXIT_DONE;
     for (const struct dirent *entry; code == EXIT_DONE && (entry = readdir(list)) != NULL;)
-        if ((is_replica_file(entry->d_name) || is_side_file(entry->d_name)) &&
-            renameat(data->fd, entry->d_name, to, entry->d_name) != 0)
+        if (is_set_aside(entry->d_name) && renameat(data->fd, entry->d_name, to, entry->d_name) != 0)
             code = fail_on(data, entry->d_name);
     closedir(list);
     return code == EXIT_DONE && fsync(to) != 0 ? fail_on(data, PARTIAL) : code;
@@ -205,7 +215,7 @@ static int delete_subdirectory(const struct data_dir *data, const char *name)
     if (list == NULL)
         return fail_on(data, name);
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;)
-        if (is_replica_file(entry->d_name) || is_side_file(entry->d_name))
+        if (is_set_aside(entry->d_name))
             unlinkat(dirfd(list), entry->d_name, 0);
     closedir(list);
     return unlinkat(data->fd, name, AT_REMOVEDIR) == 0 ? EXIT_DONE : fail_on(data, name);

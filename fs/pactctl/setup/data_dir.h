@@ -18,6 +18,9 @@ struct data_dir {
 /* Returns whether a file of this name is the replica's. The quickstart, for example, has a subdirectory there. */
 bool is_replica_file(const char *name);
 
+/* Returns whether a file of this name goes wherever the replica's log goes. */
+bool is_store_file(const char *name);
+
 /* A missing directory is no error. Call data_dir_close even after a failure. */
 int data_dir_open(struct data_dir *data, const char *path);
 /* Returns whether a replica has locked the directory. */

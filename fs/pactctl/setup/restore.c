@@ -22,6 +22,7 @@
 #include "proto/os/clock.h"
 #include "replica/backup/backup.h"
 #include "replica/backup/restored.h"
+#include "replica/backup/switch_journal.h"
 
 #define COPY "restore.tmp"
 
@@ -243,6 +244,9 @@ static int run_restore(struct restore_command *restore)
     if (host->replica.id == 0)
         return fail("%s configures no member; run pactctl restore on each member, or pactctl init first",
                     host->dir.files[FILE_PACTD_CONF].path);
+    char text[PATH_MAX];
+    if (switch_admit_replica(host->replica.data, &(struct zk_seat){0}, text, sizeof text) != ERR_OK)
+        return fail("%s", text);
     int code = survey(restore);
     if (code == EXIT_DONE && !restore->again && restored_from(restore->running, restore->backup))
         return confirm_restored(restore);

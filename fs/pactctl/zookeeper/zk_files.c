@@ -184,6 +184,8 @@ static bool logs_take(const struct reading *reading)
     if ((tree->fuzzy_until != INT64_MAX && tree->zxid < tree->fuzzy_until) ||
         (snapshots->count > 0 && tree->zxid < snapshots->list[snapshots->count - 1].zxid))
         reading->files->warning = "a snapshot is newer than the end of the logs, so the last changes may be missing";
+    if (tree->has_damaged_log)
+        reading->files->warning = "the last log has a damaged record, so the changes behind that record are missing";
     return true;
 }
 
@@ -198,9 +200,12 @@ static bool directory_take(struct reading *reading, const char *log_path)
         return reading_fail(reading, reading->path,
                             "no log.* in this directory; name the dataLogDir of zoo.cfg with -l, or name a snapshot "
                             "to import it without logs");
-    if (reading->logs.count == 0)
+    if (!logs_take(reading))
+        return false;
+    reading->files->lacks_logs = reading->logs.count == 0 && reading->files->warning == NULL;
+    if (reading->files->lacks_logs)
         reading->files->warning = "the directory of the logs has no log, so only the snapshot is imported";
-    return logs_take(reading);
+    return true;
 }
 
 static bool snapshot_take(struct reading *reading, const char *log_path)

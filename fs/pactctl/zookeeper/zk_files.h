@@ -11,6 +11,7 @@ struct zk_files {
     struct zk_file *list;
     size_t count;
     const char *warning; /* A static text if transactions may be missing although the files were read, or NULL. */
+    bool lacks_logs;     /* The warning is only that the directory of the logs has no log. */
 };
 
 /* Reads a data directory or its "version-2", or a single snapshot if `path` is a file. On failure, returns false with a

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "fs/pactctl/zookeeper/zk_digest.h"
 #include "fs/pactctl/zookeeper/zk_files.h"
 
 enum { MAGIC = 0x5a4b4c47 /* "ZKLG" */, RECORD_END = 'B' };
@@ -156,14 +157,14 @@ static const char *txn_play(struct zk_tree *tree, const struct txn *txn, struct 
 static const char *play_multi(struct zk_tree *tree, const struct txn *txn, struct jute_reader *reader)
 {
     const char *wrong = NULL;
-    if (multi_failed(*reader))
-        return NULL;
+    const bool has_failed = multi_failed(*reader);
     for (int32_t count = jute_read_int(reader); count > 0 && wrong == NULL && !reader->bad; count--) {
         struct txn one = *txn;
         one.type = jute_read_int(reader);
         const struct jute_bytes bytes = jute_read_bytes(reader);
         struct jute_reader part = {bytes.at, bytes.len < 0 ? 0 : (size_t)bytes.len, false};
-        wrong = one.type == ZK_OP_MULTI ? "a multi contains another multi" : txn_play(tree, &one, &part);
+        if (!has_failed)
+            wrong = one.type == ZK_OP_MULTI ? "a multi contains another multi" : txn_play(tree, &one, &part);
     }
     return wrong;
 }
@@ -191,13 +192,18 @@ static const char *txn_play(struct zk_tree *tree, const struct txn *txn, struct 
         break;
     case ZK_OP_CLOSE_SESSION:
         play_close_session(tree, txn, reader);
+        zk_tree_close_session(tree, txn->session);
+        break;
+    case TXN_CREATE_SESSION:
+        zk_tree_open_session(tree, txn->session, jute_read_int(reader));
         break;
     case ZK_OP_MULTI:
         wrong = play_multi(tree, txn, reader);
         break;
     case ZK_OP_ERROR:
+        jute_read_int(reader);
+        break;
     case ZK_OP_CHECK:
-    case TXN_CREATE_SESSION:
         break;
     default:
         return "a transaction has an unknown type";
@@ -224,7 +230,43 @@ static const char *record_play(struct zk_tree *tree, struct jute_bytes record)
     if (tree->after_gap != 0)
         return "the logs have a gap";
     tree->zxid = txn.zxid;
+    if (reader.left == ZK_DIGEST_RECORD_BYTES)
+        zk_digest_read(&reader, txn.zxid, tree);
     return wrong;
+}
+
+enum record_state { RECORD_WHOLE, RECORD_UNFINISHED, RECORD_DAMAGED };
+
+static enum record_state record_take(struct jute_reader *reader, struct jute_bytes *record)
+{
+    const int64_t sum = jute_read_long(reader);
+    *record = jute_read_bytes(reader);
+    const uint8_t *end = reader->at;
+    jute_read_flag(reader);
+    if (reader->bad || record->len <= 0 || *end != RECORD_END)
+        return RECORD_UNFINISHED;
+    return (uint64_t)sum == adler32_z(1, record->at, (size_t)record->len) ? RECORD_WHOLE : RECORD_DAMAGED;
+}
+
+/* A record with a damaged length looks like the log's end, except that further records follow it. */
+static bool has_later_record(struct jute_reader rest)
+{
+    static const uint8_t boundary[] = {RECORD_END, 0, 0, 0, 0}; /* The upper half of a checksum is zero. */
+    struct jute_bytes record;
+    const uint8_t *end = rest.at + rest.left;
+    for (const uint8_t *at = rest.at; (at = memmem(at, (size_t)(end - at), boundary, sizeof boundary)) != NULL;) {
+        at++;
+        if (record_take(&(struct jute_reader){at, (size_t)(end - at), false}, &record) != RECORD_UNFINISHED)
+            return true;
+    }
+    return false;
+}
+
+static bool is_cut(struct jute_reader rest)
+{
+    static const uint8_t padding[32];
+    const size_t len = rest.left < sizeof padding ? rest.left : sizeof padding;
+    return memcmp(rest.at + rest.left - len, padding, len) != 0;
 }
 
 const char *zk_log_read(const struct zk_file *file, struct zk_tree *tree)
@@ -237,13 +279,15 @@ const char *zk_log_read(const struct zk_file *file, struct zk_tree *tree)
     jute_read_int(&reader);
     jute_read_long(&reader);
     for (const char *wrong = NULL;;) {
-        const int64_t sum = jute_read_long(&reader);
-        const struct jute_bytes record = jute_read_bytes(&reader);
-        const uint8_t *end = reader.at;
-        jute_read_flag(&reader);
-        if (reader.bad || record.len <= 0 || *end != RECORD_END)
-            return NULL; /* The records end here, before the end of the file. */
-        if ((uint64_t)sum != adler32_z(1, record.at, (size_t)record.len))
+        const struct jute_reader rest = reader;
+        struct jute_bytes record;
+        const enum record_state state = record_take(&reader, &record);
+        if (state == RECORD_UNFINISHED) {
+            tree->has_damaged_log = has_later_record(rest);
+            tree->has_cut_log = is_cut(rest);
+            return NULL;
+        }
+        if (state == RECORD_DAMAGED)
             return "a transaction's checksum does not match";
         wrong = record_play(tree, record);
         if (wrong != NULL)

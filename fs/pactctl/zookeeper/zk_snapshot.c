@@ -2,6 +2,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "fs/pactctl/zookeeper/zk_digest.h"
 #include "fs/pactctl/zookeeper/zk_files.h"
 #include "proto/base/memory.h"
 
@@ -102,8 +103,8 @@ const char *zk_snapshot_read(const struct zk_file *file, struct zk_tree *tree)
     jute_read_int(&reader); /* The format version and the database id are the same in all snapshots. */
     jute_read_long(&reader);
     for (int32_t sessions = jute_read_int(&reader); sessions > 0 && !reader.bad; sessions--) {
-        jute_read_long(&reader);
-        jute_read_int(&reader);
+        const int64_t id = jute_read_long(&reader);
+        zk_tree_open_session(tree, id, jute_read_int(&reader));
     }
     acls_read(&reader, &acls);
     const char *wrong = znodes_read(&reader, acls, tree);
@@ -113,5 +114,6 @@ const char *zk_snapshot_read(const struct zk_file *file, struct zk_tree *tree)
     if (wrong == NULL && tree->by_path == NULL)
         wrong = "the snapshot has no root";
     tree->fuzzy_until = last_zxid_read(&reader);
+    zk_digest_read(&reader, tree->fuzzy_until, tree);
     return wrong;
 }

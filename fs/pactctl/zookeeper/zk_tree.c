@@ -33,6 +33,11 @@ struct zk_znode *zk_tree_find(const struct zk_tree *tree, struct jute_bytes path
     return found;
 }
 
+struct jute_bytes zk_path(const char *text)
+{
+    return (struct jute_bytes){text, (int32_t)strlen(text)};
+}
+
 struct jute_bytes zk_parent_path(struct jute_bytes path)
 {
     const char *at = path.at;
@@ -131,6 +136,44 @@ struct zk_znode *zk_tree_owned(const struct zk_tree *tree, int64_t session)
     return owner == NULL ? NULL : owner->owned;
 }
 
+static struct zk_session *find_session(const struct zk_tree *tree, int64_t id)
+{
+    struct zk_session *found;
+    HASH_FIND(hh, tree->sessions, &id, sizeof id, found);
+    return found;
+}
+
+void zk_tree_open_session(struct zk_tree *tree, int64_t id, int32_t timeout_ms)
+{
+    struct zk_session *session = find_session(tree, id);
+    if (id == 0) /* No client can name such a session. */
+        return;
+    if (session == NULL) {
+        session = mem_new(sizeof *session);
+        session->id = id;
+        HASH_ADD(hh, tree->sessions, id, sizeof id, session);
+    }
+    session->timeout_ms = timeout_ms;
+}
+
+void zk_tree_close_session(struct zk_tree *tree, int64_t id)
+{
+    struct zk_session *session = find_session(tree, id);
+    if (session != NULL)
+        HASH_DEL(tree->sessions, session);
+    free(session);
+}
+
+bool zk_tree_has_session(const struct zk_tree *tree, int64_t id)
+{
+    return find_session(tree, id) != NULL;
+}
+
+bool zk_tree_is_ephemeral(const struct zk_tree *tree, const struct zk_znode *znode)
+{
+    return zk_znode_is_ephemeral(znode) || (znode->owner != 0 && zk_tree_has_session(tree, znode->owner));
+}
+
 /* --- removing --- */
 
 static void znode_free(struct zk_tree *tree, struct zk_znode *znode)
@@ -166,6 +209,8 @@ void zk_tree_free(struct zk_tree *tree)
     struct zk_znode *root = zk_tree_find(tree, (struct jute_bytes){"", 0});
     if (root != NULL)
         zk_tree_remove(tree, root);
+    while (tree->sessions != NULL)
+        zk_tree_close_session(tree, tree->sessions->id);
     *tree = (struct zk_tree){0};
 }
 

@@ -1,4 +1,4 @@
-/* zk_tree.h - the znodes that `pactctl import` has read from ZooKeeper's files or from a running server. */
+/* zk_tree.h - the znodes that pactctl has read from ZooKeeper's files or from a running server. */
 #ifndef PACT_ZK_TREE_H
 #define PACT_ZK_TREE_H
 
@@ -11,6 +11,9 @@
 #define ZK_OWNER_CONTAINER INT64_MIN
 #define ZK_OWNER_TTL       ((int64_t)0xff00000000000000u)
 #define ZK_TTL_MAX_MS      0xffffffffff
+
+#define ZK_OWN    "/zookeeper"
+#define ZK_CONFIG ZK_OWN "/config"
 
 /* How a znode has changed since the previous pass. */
 enum zk_fate { ZK_NEW, ZK_SAME, ZK_CHANGED, ZK_GONE };
@@ -30,9 +33,20 @@ struct zk_znode {
     int32_t version, aversion;
     /* How many children were ever created. ZooKeeper stores this as cversion, and numbers sequential names with it. */
     uint32_t creations;
+    /* These three are for from-zookeeper. */
+    uint16_t height;   /* of the subtree below the znode */
+    bool has_settings; /* The znode has a quota, or leads to a grant. */
+    uint64_t id;       /* in the new state */
+
     int64_t owner;                            /* A session, one of the ZK_OWNER values, or 0. */
     struct zk_znode *owned_prev, *owned_next; /* These link the ephemerals of one session. */
     UT_hash_handle hh;                        /* The key is the path. */
+};
+
+struct zk_session {
+    int64_t id;
+    int32_t timeout_ms;
+    UT_hash_handle hh;
 };
 
 /* Zero-initialise it. */
@@ -42,8 +56,13 @@ struct zk_tree {
     int64_t zxid;            /* The newest transaction that the tree contains. */
     /* The snapshot may contain transactions up to this one. INT64_MAX if the snapshot does not say. */
     int64_t fuzzy_until;
-    bool has_new_epoch; /* The replay has entered a new epoch, so the zxids no longer prove that none is missing. */
-    int64_t after_gap;  /* The transaction at which the replay found that earlier ones are missing, or 0. */
+    bool has_new_epoch;   /* The replay has entered a new epoch, so the zxids no longer prove that none is missing. */
+    int64_t after_gap;    /* The transaction at which the replay found that earlier ones are missing, or 0. */
+    bool has_damaged_log; /* The last log that was read has records behind an unreadable one. */
+    bool has_cut_log;     /* That log ends within a record, and lacks the padding that a crash would leave. */
+    struct zk_session *sessions; /* The open sessions, by id. Only files have them. */
+    uint64_t digest; /* ZooKeeper's own digest (zk_digest.h) after the transaction `digest_zxid`, unless that is 0. */
+    int64_t digest_zxid;
 };
 
 /* These two return the ACL that admits everybody, and one that admits nobody but the super user. */
@@ -64,6 +83,11 @@ bool zk_znode_is_ephemeral(const struct zk_znode *znode);
 uint64_t zk_znode_ttl_ms(const struct zk_znode *znode); /* 0 if the znode has no TTL */
 /* Returns any one ephemeral of the session, or NULL. */
 struct zk_znode *zk_tree_owned(const struct zk_tree *tree, int64_t session);
+void zk_tree_open_session(struct zk_tree *tree, int64_t id, int32_t timeout_ms);
+void zk_tree_close_session(struct zk_tree *tree, int64_t id);
+bool zk_tree_has_session(const struct zk_tree *tree, int64_t id);
+/* Works like zk_znode_is_ephemeral, but also knows the sessions of server 255, whose ids can look like TTLs. */
+bool zk_tree_is_ephemeral(const struct zk_tree *tree, const struct zk_znode *znode);
 /* Removes and frees the znode with its subtree. */
 void zk_tree_remove(struct zk_tree *tree, struct zk_znode *znode);
 void zk_tree_free(struct zk_tree *tree); /* The tree can be used again afterwards. */
@@ -73,6 +97,7 @@ struct zk_znode *zk_tree_next(const struct zk_tree *tree, const struct zk_znode 
 /* Returns the first descendant without children, or the znode itself if it has none. */
 struct zk_znode *zk_first_leaf(struct zk_znode *znode);
 
+struct jute_bytes zk_path(const char *text); /* borrows the text */
 /* Returns the path without its last name. The length is negative for the root. */
 struct jute_bytes zk_parent_path(struct jute_bytes path);
 

@@ -64,19 +64,48 @@ static const char *unpack_blocks(const struct zk_file *packed, struct zk_file *f
 
 /* --- files --- */
 
+enum { PIECE_BYTES = 64 * 1024 };
+
+static bool is_padding(const struct zk_file *file, const uint8_t *piece, size_t len)
+{
+    const bool is_log = file->len >= PIECE_BYTES && memcmp(file->at, "ZKLG", strlen("ZKLG")) == 0;
+    return is_log && piece[0] == 0 && memcmp(piece, piece + 1, len - 1) == 0;
+}
+
+/* ZooKeeper pads a log with up to 64 MiB of zeros, so zeros are stored only when something follows them. Returns the
+ * last result of gzread. */
+static int read_pieces(gzFile from, struct zk_file *file)
+{
+    uint8_t *piece = mem_alloc(PIECE_BYTES);
+    size_t capacity = 0, zeros = 0;
+    int got;
+    while ((got = gzread(from, piece, PIECE_BYTES)) > 0) {
+        const size_t len = (size_t)got;
+        if (is_padding(file, piece, len)) {
+            zeros += len;
+            continue;
+        }
+        file->at = mem_reserve(file->at, &capacity, file->len + zeros + len, 1);
+        memset(file->at + file->len, 0, zeros);
+        memcpy(file->at + file->len + zeros, piece, len);
+        file->len += zeros + len;
+        zeros = 0;
+    }
+    zeros = zeros < PIECE_BYTES ? zeros : PIECE_BYTES; /* The reader must see that there was padding. */
+    file->at = mem_grow(file->at, file->len + zeros + 1);
+    memset(file->at + file->len, 0, zeros);
+    file->len += zeros;
+    free(piece);
+    return got;
+}
+
 /* zlib reads a plain file as it is. */
 static const char *read_all(const char *path, struct zk_file *file)
 {
     gzFile from = gzopen(path, "rb");
     if (from == NULL)
         return errno == 0 ? "out of memory" : strerror(errno);
-    size_t capacity = 0;
-    int got;
-    do {
-        file->at = mem_reserve(file->at, &capacity, file->len + MIB, 1);
-        got = gzread(from, file->at + file->len, MIB);
-        file->len += got > 0 ? (size_t)got : 0;
-    } while (got > 0);
+    const int got = read_pieces(from, file);
     const int closed = gzclose(from); /* Z_BUF_ERROR means that a compressed file is truncated. */
     if (got < 0 || closed == Z_BUF_ERROR)
         return damaged;

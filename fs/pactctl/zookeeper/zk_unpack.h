@@ -11,7 +11,8 @@ struct zk_file {
     size_t len;
 };
 
-/* Reads the file, and decompresses it if its name ends in ".gz" or ".snappy". Returns NULL or an error message. */
+/* Reads the file, and decompresses it if its name ends in ".gz" or ".snappy". Most of the zeros at the end of a log are
+ * left out. Returns NULL or an error message. */
 const char *zk_file_read(const char *path, struct zk_file *file);
 void zk_file_free(struct zk_file *file);
 

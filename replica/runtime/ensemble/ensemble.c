@@ -20,6 +20,7 @@
 #include "replica/runtime/mounts/attach.h"
 #include "replica/runtime/zookeeper/zk.h"
 #include "replica/state/apply/apply.h"
+#include "replica/state/zk_origin.h"
 
 enum {
     MANY_ENTRIES = 10000,  /* A replica that lacks this many entries lowers its priority. */
@@ -30,14 +31,17 @@ enum {
 
 /* --- roles --- */
 
-/* The first entry of a new cluster names it. */
+/* The first entry of a new cluster names it. A switch from ZooKeeper keeps the name, so that the mounts go on. */
 static void name_cluster(struct replica *replica)
 {
     if (cluster_is_named(replica->state))
         return;
     struct request request = {.kind = OP_SET_CLUSTER};
     randombytes_buf(request.set_cluster.id, sizeof request.set_cluster.id);
-    if (restored_zxid(replica->state) != 0)
+    const uint8_t *former = state_zk_origin(replica->state)->cluster;
+    if (state_is_pending(replica->state) && !sodium_is_zero(former, CLUSTER_ID_BYTES))
+        memcpy(request.set_cluster.id, former, CLUSTER_ID_BYTES);
+    else if (restored_zxid(replica->state) != 0)
         restored_mark(request.set_cluster.id, replica->state);
     pipeline_propose_own(replica, &request);
 }

@@ -6,9 +6,11 @@
 
 #include "proto/net/introduction.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
 #include "replica/state/apply/apply.h"
+#include "replica/state/zk_origin.h"
 
 enum {
     FORGET_TICKS = 3 * TURNED_AWAY_MS / TICK_MS,
@@ -35,9 +37,9 @@ bool members_replace(const struct replica *replica, const uint8_t *cluster)
            memcmp(cluster, replica->ensemble.roster->replaced, CLUSTER_ID_BYTES) == 0;
 }
 
-static bool is_other(const struct replica *replica, const uint8_t *cluster)
+static bool is_other(const struct replica *replica, const uint8_t *cluster, const struct peer_switch *switched)
 {
-    return members_replace(replica, cluster) ||
+    return switch_separates(replica, cluster, switched) || members_replace(replica, cluster) ||
            (is_named(cluster) && cluster_is_named(replica->state) && !is_own(replica, cluster));
 }
 
@@ -99,6 +101,8 @@ static bool is_outgrown(const struct replica *replica, const struct peer_hello *
 {
     struct membership members;
     uint64_t zxid;
+    if (hello->switched.origin_zxid < state_zk_origin(replica->state)->zxid)
+        return false; /* The peer has a list from before the switch from ZooKeeper. */
     if (store_member_ids(replica->store).members[1] != 0 || !store_epochs(replica->store).voter ||
         state_membership(replica->state, &zxid).len > 0 || replica->leader.proposed_zxid != 0)
         return false;
@@ -128,7 +132,7 @@ void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len)
         message.kind != PEER_HELLO || hello->id != id)
         return;
     struct caller *caller = hear_caller(replica->ensemble.roster, id);
-    const bool other = is_other(replica, hello->cluster);
+    const bool other = is_other(replica, hello->cluster, &hello->switched);
     caller->is_new = !is_named(hello->cluster) || members_replace(replica, hello->cluster);
     if (!other)
         hear_list(replica, hello);
@@ -157,13 +161,14 @@ bool members_greeted(struct replica *replica, struct member *member, const struc
         members_decide(replica);
         return false;
     }
-    if (!is_other(replica, hello->cluster))
+    if (!is_other(replica, hello->cluster, &hello->switched))
         hear_list(replica, hello);
     hear_move(replica, hello);
     memcpy(member->said.cluster, hello->cluster, CLUSTER_ID_BYTES);
     member->said.list_zxid = hello->list_zxid;
     member->said.last_zxid = hello->last_zxid;
     member->said.recovers = hello->recovers;
+    member->said.switched = hello->switched;
     member->said.adopts = find_claim(hello, &member->said.place) && hello->adopts;
     return true;
 }
@@ -175,6 +180,7 @@ void members_greeting(const struct replica *replica, struct peer_hello *hello)
     hello->list = members_logged(replica, &hello->list_zxid);
     hello->leader = replica->serving ? zab_leader(replica->ensemble.zab) : 0;
     hello->last_zxid = store_last_zxid(replica->store);
+    hello->switched = switch_greeting(replica);
     hello->adopts = replica->ensemble.roster->adoption != ADOPTS_NOTHING;
     hello->recovers = (replica->ensemble.roster->options & ASKS_RECOVER) != 0;
 }
@@ -243,7 +249,8 @@ void answers_tick(struct replica *replica)
         struct member *member = replica->ensemble.members[i];
         if (!member->up)
             introduce(replica, member);
-        else if (member->greeted && is_other(replica, member->said.cluster)) /* This replica was empty then. */
+        else if (member->greeted &&
+                 is_other(replica, member->said.cluster, &member->said.switched)) /* This replica was empty then. */
             ensemble_drop(replica, member, ERR_OTHER_CLUSTER);
     }
 }
@@ -269,7 +276,8 @@ uint32_t answers_ahead(const struct replica *replica)
 static bool meets_backup(const struct replica *replica)
 {
     for (size_t i = 0; i < replica->ensemble.member_count; i++)
-        if (replica->ensemble.members[i]->greeted && replica->ensemble.members[i]->said.last_zxid != 0)
+        if (replica->ensemble.members[i]->greeted && replica->ensemble.members[i]->said.last_zxid != 0 &&
+            !replica->ensemble.members[i]->said.switched.is_pending)
             return true;
     return replica->ensemble.roster->restore.path || restored_zxid(replica->state) != 0;
 }
@@ -301,6 +309,8 @@ enum rule_peers answers_sum(struct replica *replica, enum rule_disk disk)
         return PEERS_WENT_ON;
     if (replica->serving || roster->leader_ticks > 0)
         return PEERS_LEAD;
+    if (switch_is_pending(replica))
+        return switch_call_roll(replica, NULL, 0).winner != 0 ? PEERS_SILENT : PEERS_PENDING;
     if (disk == HAS_NOTHING)
         return sum_for_empty_disk(replica);
     if (roster->options & ASKS_RECOVER)

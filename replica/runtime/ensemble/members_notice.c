@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
 
@@ -102,6 +103,8 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
     struct zab_peer_status members[MEMBERS_MAX];
     size_t here = 0, votes = 0, len = 0, count = voters_of(replica, members);
     char without[8 * LIMIT_REPLICAS] = "";
+    if (switch_is_pending(replica) && switch_call_roll(replica, to, to_len).winner == 0)
+        return;
     if (explain_option(replica, to, to_len))
         return;
     if (members_left(replica)) {

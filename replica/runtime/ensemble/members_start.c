@@ -7,11 +7,13 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/leader/members_internal.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/base/hash.h"
+#include "replica/state/zk_origin.h"
 
 void members_new(struct replica *replica, const struct replica_options *options)
 {
@@ -48,6 +50,8 @@ static enum rule_disk disk_fact(const struct replica *replica)
         return IS_FOREIGN;
     if (state_membership(replica->state, &zxid).len > 0)
         return HAS_LIST;
+    if (switch_is_pending(replica))
+        return HAS_NOTHING;
     const bool has_entries = store_last_zxid(replica->store) != restored_zxid(replica->state);
     return has_entries || store_epochs(replica->store).voter ? HAS_FOUNDERS : HAS_NOTHING;
 }
@@ -227,8 +231,28 @@ static int keep_founders(struct replica *replica)
     return store_set_member_ids(replica->store, replica->ensemble.roster->ids);
 }
 
+/* The verdict changes if a member aborts the switch, and later returns with a newer state. */
+static int found_from_zookeeper(struct replica *replica, char *text, size_t text_len)
+{
+    struct roster *roster = replica->ensemble.roster;
+    const struct roll_verdict verdict = switch_call_roll(replica, text, text_len);
+    if (roster->founds && verdict.zxid == roster->switch_zxid)
+        return ERR_OK;
+    start_release_state(replica);
+    install_abort(replica);
+    const int code = switch_accept(replica, verdict);
+    if (code != ERR_OK)
+        return error_say(code, text, text_len, "the switch from ZooKeeper cannot be recorded: %s", error_text(code));
+    roster->founds = true;
+    roster->switch_zxid = verdict.zxid;
+    start_zab_again(replica);
+    return ERR_OK;
+}
+
 static int found(struct replica *replica, char *text, size_t text_len)
 {
+    if (switch_is_pending(replica))
+        return found_from_zookeeper(replica, text, text_len);
     const int code = restore_write(replica, &replica->ensemble.roster->restore, text, text_len);
     replica->ensemble.roster->founds = code == ERR_OK;
     return code == ERR_OK ? start_again(replica, text, text_len) : code;
@@ -262,6 +286,7 @@ int members_open(struct replica *replica, const struct replica_options *options,
     if (roster->options & ASKS_RECOVER)
         report(REPORT_INFO, "--recover: replica %u first waits for answers of the other members", replica->id);
     restore_keep_pace(replica->store);
+    roster->was_pending = state_is_pending(replica->state);
     roster->step = next_step(replica);
     if (roster->step == STEP_AWAIT && !(roster->options & ASKS_RECOVER))
         report(REPORT_WARN,
@@ -336,7 +361,7 @@ static int take_step(struct replica *replica, enum rule_step step, char *text, s
     struct roster *roster = replica->ensemble.roster;
     switch (step) {
     case STEP_FOUND:
-        if (roster->founds)
+        if (roster->founds && !switch_is_pending(replica))
             return ERR_OK;
         if (replica->has_saved_members && roster->restore.state)
             reset_links(replica); /* The other members wait for a greeting that shows the backup. */
@@ -375,9 +400,20 @@ void members_decide(struct replica *replica)
         replica_give_up(replica, code, text);
 }
 
+/* A replica with a pending state has refused the empty members, which may join once the ensemble has begun. */
+static void greet_refused_again(struct replica *replica)
+{
+    const bool has_begun = replica->ensemble.roster->was_pending && !state_is_pending(replica->state);
+    replica->ensemble.roster->was_pending = state_is_pending(replica->state);
+    for (size_t i = 0; has_begun && i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->up && !replica->ensemble.members[i]->greeted)
+            ensemble_drop(replica, replica->ensemble.members[i], ERR_OK);
+}
+
 void members_tick(struct replica *replica, uint64_t now_ms)
 {
     answers_tick(replica);
+    greet_refused_again(replica);
     members_decide(replica);
     if (replica->failure != ERR_OK)
         return;

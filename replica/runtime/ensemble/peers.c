@@ -11,6 +11,7 @@
 #include "proto/net/introduction.h"
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
@@ -90,7 +91,8 @@ static int check_hello(const struct replica *replica, const struct member *membe
             replica->id, (unsigned)STATE_VERSION_MIN, replica->state_version_max, state_version(replica->state),
             hello->id, hello->state_version_min, hello->state_version_max, hello->state_version);
     }
-    return other_cluster(replica, hello, text, text_len);
+    const int code = other_cluster(replica, hello, text, text_len);
+    return code == ERR_OK ? switch_check_hello(replica, hello, text, text_len) : code;
 }
 
 static void refuse(struct replica *replica, struct member *member, int code, const char *text)
@@ -134,6 +136,8 @@ static void on_hello(struct replica *replica, struct member *member, const struc
     report(REPORT_INFO, "member %u is connected", member->id);
     clocks_send(replica, member->id); /* before the first vote, so that a new leader knows the clocks of its quorum */
     peers_notify_zab(replica, member);
+    if (switch_is_pending(replica)) /* No vote of this member may be counted under an earlier verdict. */
+        members_decide(replica);
 }
 
 static void on_refused(struct replica *replica, struct member *member, const struct peer_refused *refused)

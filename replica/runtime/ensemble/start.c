@@ -12,6 +12,7 @@
 #include "proto/base/memory.h"
 #include "proto/os/priority.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/checkpoint.h"
@@ -261,7 +262,8 @@ static void start_zab(struct replica *replica, const struct history *history)
         .base = history->base,
         .purged = store_base_zxid(replica->store),
         .restored = restored_zxid(replica->state),
-        .joins = !epochs.voter && !members_may_found(replica),
+        .least_to_lead = switch_least_to_lead(replica),
+        .joins = (!epochs.voter || switch_is_pending(replica)) && !members_may_found(replica),
         .may_be_even = replica->has_saved_members,
         .runs = history->runs,
         .run_count = history->count,
@@ -303,6 +305,24 @@ void start_release_state(struct replica *replica)
     zk_send_away(replica);
 }
 
+static void retire_zab(struct replica *replica, struct zab *former)
+{
+    zab_free(former);
+    replica->ensemble.event_count = 0;
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->greeted)
+            peers_notify_zab(replica, replica->ensemble.members[i]);
+}
+
+void start_zab_again(struct replica *replica)
+{
+    struct zab *former = replica->ensemble.zab;
+    assert(store_last_zxid(replica->store) == state_zxid(replica->state));
+    start_over(replica);
+    start_zab(replica, &(struct history){.base = state_zxid(replica->state)});
+    retire_zab(replica, former);
+}
+
 int start_again(struct replica *replica, char *text, size_t text_len)
 {
     struct zab *former = replica->ensemble.zab;
@@ -314,11 +334,7 @@ int start_again(struct replica *replica, char *text, size_t text_len)
         replica->state = replica->state ? replica->state : state_new();
         return code;
     }
-    zab_free(former);
-    replica->ensemble.event_count = 0;
-    for (size_t i = 0; i < replica->ensemble.member_count; i++)
-        if (replica->ensemble.members[i]->greeted)
-            peers_notify_zab(replica, replica->ensemble.members[i]);
+    retire_zab(replica, former);
     return ERR_OK;
 }
 

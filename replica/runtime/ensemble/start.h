@@ -8,6 +8,8 @@
 int start_load(struct replica *replica, char *text, size_t text_len);
 /* Reloads a replica that has no leader, like start_load, after its disk or its list of voters was changed. */
 int start_again(struct replica *replica, char *text, size_t text_len);
+/* Does the same without reloading the state, which must be that of the newest snapshot, with no entry after it. */
+void start_zab_again(struct replica *replica);
 /* Ends everything that reads the state, which is about to be replaced. */
 void start_release_state(struct replica *replica);
 /* Resets what depends on the state, after the state was replaced. */

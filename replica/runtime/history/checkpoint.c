@@ -10,6 +10,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/backup/store_snapshot.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
 #include "replica/runtime/history/retention.h"
@@ -218,27 +219,6 @@ static bool worthwhile(const struct replica *replica)
     return log >= LITTLE_BYTES && log >= BYTES_PER_NODE * state_nodes(replica->state);
 }
 
-int checkpoint_write(struct store *store, struct snapshot_cursor *cursor)
-{
-    struct snapshot_writer *writer;
-    uint8_t *slice = mem_alloc(SLICE_BYTES);
-    size_t len;
-    int code = snapshot_writer_begin(store, snapshot_zxid(cursor), &writer);
-    if (code != ERR_OK)
-        goto out;
-    while (code == ERR_OK && (len = snapshot_read(cursor, slice, SLICE_BYTES)) > 0)
-        code = snapshot_writer_add(writer, slice, len);
-    if (code == ERR_OK)
-        code = snapshot_writer_commit(writer);
-    else
-        snapshot_writer_abort(writer);
-    if (code == ERR_OK)
-        code = store_snapshot_done(store, snapshot_zxid(cursor));
-out:
-    free(slice);
-    return code;
-}
-
 void checkpoint_last(struct replica *replica)
 {
     const uint64_t begun_ms = clock_ms();
@@ -249,7 +229,7 @@ void checkpoint_last(struct replica *replica)
     plan_history(replica);
     disk_room_make(replica);
     audit_keep_save(replica);
-    int code = checkpoint_write(replica->store, cursor);
+    int code = store_write_snapshot(replica->store, cursor);
     if (code != ERR_OK)
         report(REPORT_WARN, "a last snapshot could not be written: %s", store_writer_error(replica->store));
     else

@@ -9,7 +9,5 @@ void checkpoint_stop(struct replica *replica); /* Waits for the worker, and aban
 /* Writes a snapshot at a clean shutdown, after serving has stopped, so that the next start need not replay a long log.
  * A failure is reported, and loses only that snapshot. */
 void checkpoint_last(struct replica *replica);
-/* Writes all of a cursor to the store as a snapshot, in one go, and calls store_snapshot_done. */
-int checkpoint_write(struct store *store, struct snapshot_cursor *cursor);
 
 #endif

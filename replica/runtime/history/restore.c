@@ -11,7 +11,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/backup/backup.h"
-#include "replica/runtime/history/checkpoint.h"
+#include "replica/backup/store_snapshot.h"
 #include "replica/state/apply/apply.h"
 
 /* Two restores of one backup share nothing but the time, so the epoch of a restored ensemble is read from the clock.
@@ -113,7 +113,7 @@ int restore_write_state(struct store *store, struct state *state)
         return code;
     struct snapshot_cursor *cursor = snapshot_begin(state);
     assert(cursor);
-    code = checkpoint_write(store, cursor);
+    code = store_write_snapshot(store, cursor);
     snapshot_end(cursor);
     return code;
 }

@@ -54,6 +54,10 @@ struct roster {
     char *staged_backup;                /* the file to delete once this replica serves; owned; NULL: none */
     uint8_t replaced[CLUSTER_ID_BYTES]; /* the cluster that this backup replaces, or zeros */
 
+    /* A switch from ZooKeeper. */
+    uint64_t switch_zxid; /* roll_verdict.zxid, once `founds` is set */
+    bool was_pending;     /* The state was pending at the last tick. */
+
     /* What the peers answer. */
     enum rule_peers peers; /* the sum from which the last step followed */
     uint32_t quiet_ticks;  /* the time since the last sign of an ensemble that is worth waiting for */

@@ -10,7 +10,8 @@ uint32_t members_adoption_of(const struct replica *replica)
 int members_keep_notes(struct replica *replica, struct start_notes notes)
 {
     const struct start_notes kept = store_start_notes(replica->store);
-    if (notes.adopted == kept.adopted && notes.recovered == kept.recovered && notes.superseded == kept.superseded)
+    if (notes.adopted == kept.adopted && notes.recovered == kept.recovered && notes.superseded == kept.superseded &&
+        notes.roll_called == kept.roll_called && notes.founders_voted == kept.founders_voted)
         return ERR_OK;
     return store_set_start_notes(replica->store, notes);
 }

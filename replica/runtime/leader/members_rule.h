@@ -7,7 +7,8 @@
 /* Each fact is a bit, so that a row of the table can name several. */
 
 enum rule_disk {
-    /* The disk has no entry and no vote. It may have a backup from which no ensemble has started yet. */
+    /* The disk has no entry and no vote. It may have a backup from which no ensemble has started yet. A pending state
+       from ZooKeeper counts so even with a vote. */
     HAS_NOTHING = 1,
     HAS_FOUNDERS = 2,   /* the ids with which its ensemble was founded, and no change of the members */
     HAS_LIST = 4,       /* a logged list of members */

@@ -223,6 +223,15 @@ static uint64_t shown_list_zxid(const struct replica *replica, const struct mess
     return zxid;
 }
 
+static uint32_t zookeeper_features(const struct replica *replica)
+{
+    uint32_t features = ZOOKEEPER_KNOWN | replica->zookeeper.features;
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        if (replica->ensemble.members[i]->greeted && replica->ensemble.members[i]->said.switched.keeps_way_back)
+            features |= ZOOKEEPER_WAY_BACK;
+    return features;
+}
+
 void status_fill(const struct replica *replica, struct message_member *members, struct message *message)
 {
     const struct state *state = replica->state;
@@ -249,7 +258,7 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .version = bytes_of_text(PACT_VERSION),
         .notice = bytes_of_text(*replica->ensemble.notice ? replica->ensemble.notice : replica->clocks.notice),
         .queries = QUERY_LAST,
-        .zookeeper = ZOOKEEPER_KNOWN | replica->zookeeper.features,
+        .zookeeper = zookeeper_features(replica),
         .members = members,
         .member_count = members_of(replica, members),
     };

@@ -5,7 +5,7 @@
 #include "proto/base/memory.h"
 #include "replica/runtime/loop/runtime.h"
 
-struct member *peers_find(struct replica *replica, uint32_t id)
+struct member *peers_find(const struct replica *replica, uint32_t id)
 {
     for (size_t i = 0; i < replica->ensemble.member_count; i++)
         if (replica->ensemble.members[i]->id == id)

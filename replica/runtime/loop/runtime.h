@@ -127,6 +127,7 @@ struct member_said {
     uint64_t list_zxid, last_zxid;
     struct member_place place; /* its address on its own command line */
     bool adopts, recovers;
+    struct peer_switch switched;
 };
 
 /* What slow_parts.c knows of this replica. Its times are as progress.ticks_ms, here and in the next struct. */
@@ -316,6 +317,7 @@ struct ensemble_part {
     int64_t lag;                            /* this replica's lag, as the leader last reported it; -1: not known */
     uint64_t low_priority_until_ms;         /* when its lowered priority ends at the latest; 0 if it is not lowered */
     uint64_t alone_ms;                      /* since when it has not been serving */
+    struct zk_seat seat;                    /* from the journal of a switch from ZooKeeper, or zeros */
     char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
     bool noticed;                           /* The check before that found the same reason. */
     struct slow_parts slow;
@@ -438,7 +440,7 @@ void replica_notify_zab(struct replica *replica, const struct zab_event *event);
 
 /* --- peers_send.c: to the other members. Errors show as the link going down --- */
 
-struct member *peers_find(struct replica *replica, uint32_t id); /* NULL: not a member */
+struct member *peers_find(const struct replica *replica, uint32_t id); /* NULL: not a member */
 void peers_send(struct replica *replica, uint32_t id, const struct peer_message *message);
 void peers_send_encoded(struct replica *replica, const struct member *member, const struct buffer *message);
 void peers_send_ballast(struct replica *replica, uint32_t id); /* see PEER_BALLAST_BYTES */

@@ -23,6 +23,7 @@
 #include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
+#include "replica/state/zk_origin.h"
 
 static const char *no_quorum(const struct replica *replica)
 {
@@ -134,8 +135,15 @@ static void close_session(struct replica *replica, struct attachment *attachment
 static bool saw_another(struct replica *replica, const struct message_attach *attach)
 {
     const uint64_t newest = attach->applied != 0 ? attach->applied : attach->seen;
-    int64_t stamp_ns = attach->stamp_ns ? stream_stamp_ns(replica, newest) : 0;
+    int64_t stamp_ns =
+        attach->stamp_ns && !state_has_replaced(replica->state, newest) ? stream_stamp_ns(replica, newest) : 0;
     return stamp_ns != 0 && stamp_ns != attach->stamp_ns;
+}
+
+/* A client that has the tree from before a switch from ZooKeeper loads the tree again, as after a long absence. */
+static bool can_continue_from(struct replica *replica, uint64_t zxid)
+{
+    return state_has_replaced(replica->state, zxid) || stream_knows(replica, zxid);
 }
 
 static bool has_seen_later(const struct replica *replica, const struct message_attach *attach)
@@ -162,7 +170,7 @@ static bool check_attach(struct replica *replica, struct attachment *attachment,
         attachment_refuse(replica, attachment, ERR_OTHER_CLUSTER, later_history);
         return false;
     }
-    if (!stream_knows(replica, attach->applied) || !stream_knows(replica, attach->seen) ||
+    if (!can_continue_from(replica, attach->applied) || !can_continue_from(replica, attach->seen) ||
         saw_another(replica, attach)) {
         attachment_refuse(replica, attachment, ERR_OTHER_CLUSTER, another_history);
         return false;

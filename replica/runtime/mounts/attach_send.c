@@ -8,6 +8,7 @@
 #include "replica/runtime/mounts/attach.h"
 #include "replica/state/access/access.h"
 #include "replica/state/principal.h"
+#include "replica/state/zk_origin.h"
 
 /* --- a mount as a stream's receiver --- */
 
@@ -65,7 +66,8 @@ static const struct stream_sink mount_sink = {
 bool attach_stream(struct replica *replica, struct attachment *attachment)
 {
     const uint64_t zxid = attachment->asked.applied;
-    return stream_start(replica, &attachment->stream, &mount_sink, attachment, zxid, zxid == 0) == ERR_OK;
+    const bool needs_snapshot = zxid == 0 || state_has_replaced(replica->state, zxid);
+    return stream_start(replica, &attachment->stream, &mount_sink, attachment, zxid, needs_snapshot) == ERR_OK;
 }
 
 void attach_send_state(struct replica *replica, struct attachment *attachment, struct state *state)

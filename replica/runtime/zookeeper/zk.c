@@ -9,11 +9,13 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/net/address.h"
+#include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/loop/options.h"
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
+#include "replica/state/zk_origin.h"
 #include "replica/zk/port/port_tls.h"
 #include "replica/zk/quota.h"
 #include "replica/zk/refusal.h"
@@ -108,8 +110,9 @@ static void tell_members(struct zk *zk, const struct entry *entry)
 /* Catches up with a state that was loaded at the start or from a snapshot, whose entries the port has not seen. */
 static void follow_jump(struct zk *zk)
 {
+    const struct zk_origin *origin = state_zk_origin(zk->replica->state);
     zk_status_config(zk);
-    zk_port_skip_to(zk->port, state_zxid(zk->replica->state));
+    zk_port_skip_to(zk->port, origin->zxid != 0 ? origin->renamed_zxid : state_zxid(zk->replica->state));
 }
 
 static void note_position(struct zk *zk)
@@ -343,10 +346,26 @@ static int listen_for_clients(struct zk *zk, const char *address, struct port_tl
     return code;
 }
 
+/* A cluster that is prepared for a switch must not take ZooKeeper's port at a reboot, and show an empty tree there. The
+ * root gets an ACL from the first client or import. */
+static bool awaits_switch(const struct state *state)
+{
+    return cluster_is_named(state) && state_zk_origin(state)->zxid == 0 &&
+           node_acl(state_node(state, ROOT_ID)).len == 0;
+}
+
 int zk_open(struct replica *replica, const struct replica_zookeeper *options, char *text, size_t text_len)
 {
     if (!options->address && !options->tls_address)
         return ERR_OK;
+    if (options->policy && options->policy->keeps_way_back) {
+        replica->zookeeper.features = ZOOKEEPER_WAY_BACK;
+        if (awaits_switch(replica->state)) {
+            report(REPORT_INFO,
+                   "--zookeeper-way-back: the ZooKeeper ports stay closed until pactctl from-zookeeper has run");
+            return ERR_OK;
+        }
+    }
     struct zk *zk = mem_new(sizeof *zk);
     zk->replica = replica;
     zk->timeout_min_ms = options->timeout_min_ms ? options->timeout_min_ms : DEFAULT_CLIENT_TIMEOUT_MIN_MS;
@@ -370,7 +389,7 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .wake = on_wake};
     if (options->policy)
         zk->host.policy = *options->policy;
-    replica->zookeeper.features = ZOOKEEPER_PORT | (zk->host.policy.sasl ? ZOOKEEPER_SASL : 0u);
+    replica->zookeeper.features |= ZOOKEEPER_PORT | (zk->host.policy.sasl ? ZOOKEEPER_SASL : 0u);
     if (options->tls_address && port_tls_checks_clients(options->tls))
         replica->zookeeper.features |= ZOOKEEPER_X509;
     replica->zookeeper.server = zk;

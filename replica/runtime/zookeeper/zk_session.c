@@ -13,6 +13,8 @@
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/state/apply/changes.h"
+#include "replica/state/zk_origin.h"
+#include "replica/zk/convert/password.h"
 #include "replica/zk/refusal.h"
 
 enum { FOUNDING_MS = 3000 }; /* A new member waits a second for an existing ensemble, and then needs an election. */
@@ -84,6 +86,15 @@ static uint64_t least_session_id(const struct zk *zk)
     return (uint64_t)now_ns / NS_PER_US;
 }
 
+static bool has_password(const struct session_info *info, const uint8_t *password)
+{
+    uint8_t derived[SESSION_SECRET_BYTES];
+    if (!session_has_derived_password(info))
+        return session_has_secret(info, password);
+    password_derive(info->id, derived);
+    return sodium_memcmp(derived, password, sizeof derived) == 0;
+}
+
 /* The nonce makes the request idempotent, so it is simply repeated after a change of leader. */
 static void ask_to_create(struct zk *zk, struct zk_link *link)
 {
@@ -94,7 +105,10 @@ static void ask_to_create(struct zk *zk, struct zk_link *link)
     const int len =
         snprintf(host, sizeof host, "zk %s:%u", zk_client_address(link->client), zk_client_port(link->client));
     memcpy(create->nonce, link->nonce, sizeof create->nonce);
-    session_hash_secret(link->password, create->secret_hash);
+    if (zk->host.policy.keeps_way_back && state_version(zk->replica->state) >= STATE_VERSION_ZK_ORIGIN)
+        memset(create->secret_hash, 0, sizeof create->secret_hash);
+    else
+        session_hash_secret(link->password, create->secret_hash);
     create->timeout_ms = link->timeout_ms;
     create->host = (struct bytes){host, (size_t)len};
     create->ids = write_ids(link, ids);
@@ -110,6 +124,9 @@ static void ask_to_take(struct zk *zk, struct zk_link *link)
     struct request request = {.kind = OP_TAKE_SESSION};
     request.take_session = (struct op_take_session){
         .session = link->session, .timeout_ms = link->timeout_ms, .taker = link->taker, .ids = write_ids(link, ids)};
+    struct session_info info;
+    if (state_session(zk->replica->state, link->session, &info) && session_is_from_zookeeper(zk->replica->state, &info))
+        request.take_session.principal = link->principal;
     link_move(zk, link, LINK_TAKING);
     submit_take_session(zk->replica, &request);
 }
@@ -123,8 +140,10 @@ static bool claim_session(struct zk *zk, struct zk_link *link)
     const struct live_session *known = session_table_find(&zk->replica->session_table, link->session);
     struct session_info info;
     if (!session_table_serves(known) || !state_session(zk->replica->state, link->session, &info) || !info.client ||
-        !session_has_secret(&info, link->password))
+        !has_password(&info, link->password))
         return false;
+    if (session_is_from_zookeeper(zk->replica->state, &info))
+        return true;
     link->needs_sasl = info.principal != link->principal;
     link->principal = info.principal;
     return !link->needs_sasl || (zk->as && zk->host.policy.sasl);
@@ -216,13 +235,14 @@ bool zk_is_founding(const struct zk *zk)
 
 /* --- read-only mode --- */
 
-/* A session that begins in read-only mode has this bit. Real ids are far lower, so a leader treats it as expired. */
+/* A session that begins in read-only mode has this bit. No entry opens such a session, so a leader treats it as
+ * expired. A session from ZooKeeper can have the bit too. */
 #define GUEST_SESSION (UINT64_C(1) << 62)
 
 bool zk_is_read_only(const struct zk *zk)
 {
     const struct replica *replica = zk->replica;
-    return replica_is_alone(replica, clock_ms()) && !members_left(replica) &&
+    return replica_is_alone(replica, clock_ms()) && !members_left(replica) && !state_is_pending(replica->state) &&
            state_version(replica->state) >= version_for_clients(zk);
 }
 
@@ -234,7 +254,9 @@ static void begin_read_only(struct zk *zk, struct zk_link *link)
         return;
     if (link->session == 0)
         link->session = GUEST_SESSION | link->taker >> 2;
-    if (link->seen > state_zxid(zk->replica->state) || (!(link->session & GUEST_SESSION) && !claim_session(zk, link))) {
+    const bool is_guest =
+        (link->session & GUEST_SESSION) && !session_table_find(&zk->replica->session_table, link->session);
+    if (link->seen > state_zxid(zk->replica->state) || (!is_guest && !claim_session(zk, link))) {
         refusal_log(
             zk_client_queue(link->client),
             "read-only mode is refused: this replica lacks the client's session or data that the client has seen");
@@ -306,6 +328,8 @@ static void link_open(struct zk *zk, struct zk_link *link, uint64_t session)
     struct zk_link *older = zk_session_find(zk, session);
     const bool known = state_session(zk->replica->state, session, &info);
     assert(known);
+    if (session_has_derived_password(&info))
+        password_derive(session, link->password);
     if (older) {
         link_dismiss(zk, older);
     }
@@ -409,8 +433,7 @@ static void ask_client_again(struct replica *replica, struct intake_lane *lane)
 static void report_returning(struct zk *zk, const struct zk_link *link)
 {
     struct session_info info;
-    if (state_session(zk->replica->state, link->session, &info) && info.client &&
-        session_has_secret(&info, link->password))
+    if (state_session(zk->replica->state, link->session, &info) && info.client && has_password(&info, link->password))
         zk->host.report(zk, &link->session, 1, clock_boot_ms());
 }
 

@@ -35,6 +35,7 @@ struct apply {
     const struct session *client; /* a ZooKeeper client's session; NULL: a mount's, or the replicas' own */
     struct actor actor;           /* who asks */
     bool reshapes;                /* znodes of any kind change it to suit the operation: a client's, or OP_RESTORE */
+    bool renames;                 /* An operation may have given a new name to a znode with an older stat. */
     struct data *body;            /* of a drafted request; else NULL */
 };
 

@@ -19,6 +19,8 @@ static void carry_out(struct apply *apply)
         result->code = tree_limit_check(apply->state, apply->entry, &result->failed);
     if (result->code == ERR_OK || result->code == ERR_LOCK_WAITS) {
         journal_commit(apply->state);
+        if (apply->renames && apply->state->zk_origin.zxid != 0)
+            apply->state->zk_origin.renamed_zxid = apply->state->zxid;
         if (apply->state->touches != NULL && apply->changes != NULL)
             touches_note_close(apply->state, apply->changes);
         return;

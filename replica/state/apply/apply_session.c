@@ -27,6 +27,15 @@ static bool is_key_valid(const struct state *state, const struct op_create_sessi
            state_invitation_is_open(state, op->principal);
 }
 
+/* A session from ZooKeeper can have any id. */
+static uint64_t next_free_id(const struct state *state, uint64_t least_id)
+{
+    uint64_t id = number_max(state->next_session, least_id);
+    while (session_find(state, id) != NULL)
+        id++;
+    return id;
+}
+
 int apply_create_session(struct apply *apply, const struct op_create_session *op)
 {
     struct state *state = apply->state;
@@ -46,7 +55,7 @@ int apply_create_session(struct apply *apply, const struct op_create_session *op
     const struct credential *host = state_credential(state, op->host_id);
     if (!is_key_valid(state, op, host))
         return ERR_ACCESS;
-    struct session_info info = {.id = number_max(state->next_session, op->least_id),
+    struct session_info info = {.id = next_free_id(state, op->least_id),
                                 .timeout_ms = op->timeout_ms,
                                 .opened_ns = apply->now_ns,
                                 .pid = op->pid,
@@ -92,6 +101,8 @@ int apply_take_session(struct apply *apply, const struct op_take_session *op)
     session_before_change(apply->state, session);
     session_drop_results(session);
     draft_end(apply->state, session);
+    if (session_is_from_zookeeper(apply->state, &session->info))
+        session_set_principal(apply->state, session, op->principal);
     session->info.last_number = number;
     session->info.timeout_ms = op->timeout_ms;
     blob_unref(session->ids);
@@ -123,7 +134,9 @@ static int may_change_principal(const struct state *state, const struct session 
 {
     struct session_info info = session->info;
     info.principal = principal;
-    if (principal <= PRINCIPAL_REPLICA || principal_find(state, principal) == NULL || session->info.ephemerals > 0)
+    if (principal <= PRINCIPAL_REPLICA || principal_find(state, principal) == NULL)
+        return ERR_ACCESS;
+    if (info.ephemerals > 0 && !session_is_from_zookeeper(state, &info))
         return ERR_ACCESS;
     const struct account *account = session_account(state, &info);
     const uint64_t own = account == NULL ? 0 : account->sessions;

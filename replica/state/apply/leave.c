@@ -29,6 +29,8 @@ bool state_leave_ensemble(struct state *state)
                   &(struct request){.kind = OP_CLOSE_SESSION, .close_session = {session.id, CLOSE_EXPIRED}});
     apply_own(state, epoch << 32 | (uint32_t)before,
               &(struct request){.kind = OP_SET_STATE_VERSION, .state_version = version});
+    if (state_is_pending(state))
+        state->zk_origin.begun_zxid = state->zxid;
     state->member_count = 0;
     blob_unref(state->membership);
     state->membership = NULL;

@@ -2,6 +2,7 @@
  * contain it, and its handler. A kind without a row is invalid. */
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "replica/state/apply/apply_internal.h"
 #include "replica/state/internal.h"
 
@@ -125,6 +126,8 @@ static uint32_t of_credential(const struct request *request)
 
 static uint32_t of_take(const struct request *request)
 {
+    if (request->take_session.principal != 0)
+        return STATE_VERSION_ZK_ORIGIN;
     return request->take_session.timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS ? STATE_VERSION_CLIENT_SESSIONS : 0;
 }
 
@@ -268,9 +271,22 @@ static int on_set_state_version(struct apply *apply, const struct request *reque
     return ERR_OK;
 }
 
+/* TTLs have run on, as through an election of ZooKeeper. The ids of the sessions continue from the clock, because other
+ * members may have given out ids that the converted one never saw. */
+static void end_pending(struct apply *apply)
+{
+    enum { NS_PER_US = 1000 };
+    struct state *state = apply->state;
+    state->zk_origin.begun_zxid = state->zxid;
+    if (apply->now_ns > 0)
+        state->next_session = number_max(state->next_session, (uint64_t)apply->now_ns / NS_PER_US);
+}
+
 static int on_set_cluster(struct apply *apply, const struct request *request)
 {
-    if (apply->state->version >= STATE_VERSION_BACKUPS)
+    if (state_is_pending(apply->state))
+        end_pending(apply);
+    else if (apply->state->version >= STATE_VERSION_BACKUPS)
         expiry_postpone(apply->state, (int64_t)((uint64_t)apply->state->stamp_ns - (uint64_t)apply->before_ns));
     memcpy(apply->state->cluster, request->set_cluster.id, sizeof request->set_cluster.id);
     return ERR_OK;
@@ -287,6 +303,7 @@ static int handle(struct apply *apply, const struct request *request)
     const struct request_type *type = type_of(request->kind);
     const struct result *result = apply->result;
     const int code = type->handle(apply, request);
+    apply->renames |= request->kind == OP_RENAME || request->kind == OP_LINK;
     if (code != ERR_OK || type->multi != IN_MULTI || apply->changes == NULL || !apply->changes->for_clients)
         return code;
     const bool none = request->kind == OP_DELETE || request->kind == OP_CHECK;

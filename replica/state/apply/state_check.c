@@ -108,7 +108,7 @@ static const char *check_sessions(const struct state *state)
     uint64_t last = 0, count = 0, owned = 0, counted = 0, unborn = 0;
     for (const struct session *session = session_first(state); session != NULL;
          session = session_next(state, session)) {
-        if (session->info.id <= last || session->info.id >= state->next_session)
+        if (session->info.id <= last || !session_id_is_valid(state, &session->info))
             return "the sessions are not in order";
         last = session->info.id;
         count++;

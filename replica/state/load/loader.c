@@ -157,6 +157,8 @@ static int read_record(struct snapshot_loader *loader, uint8_t kind, struct byte
         return record_read_session(payload, loader->state);
     case RECORD_TIME_BASE:
         return record_read_time_base(payload, loader->state);
+    case RECORD_ZK_ORIGIN:
+        return record_read_zk_origin(payload, loader->state);
     case RECORD_MEMBER:
         return record_read_member(payload, loader->state);
     case RECORD_MEMBERSHIP:
@@ -399,7 +401,6 @@ static bool assemble(struct snapshot_loader *loader)
     struct state *state = loader->state;
     if (loader->pager != NULL ? !pager_attach(loader->pager, state, loader->nodes) : !assemble_tree(loader))
         return false;
-    session_sort(state);
     state->sessions_sum = digest_all_sessions(state);
     if (!lock_adopt_all(state))
         return false;

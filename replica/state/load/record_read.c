@@ -310,13 +310,13 @@ int record_read_session(struct bytes from, struct state *state)
     ids = get_bytes(&in, ids_len);
     bool bad = in.bad || client != (ids.len > 0) || ids_check(ids) != ERR_OK || host_check(host) != ERR_OK ||
                timeout_check(info.timeout_ms, client && state->version >= STATE_VERSION_CLIENT_SESSIONS) != ERR_OK;
-    if (bad || info.id == 0 || info.id >= state->next_session || info.last_number > COUNTER_MAX ||
+    info.client = client;
+    if (bad || !session_id_is_valid(state, &info) || info.last_number > COUNTER_MAX ||
         state->sessions_by_id.count >= SHARE_TOTAL(LIMIT_SESSIONS) || session_find(state, info.id) != NULL ||
         session_find_nonce(state, info.nonce) != NULL || (client && state->version < STATE_VERSION_CLIENTS) ||
         (has_principal && (info.principal == PRINCIPAL_MOUNT || state->version < STATE_VERSION_PRINCIPALS)))
         return ERR_CORRUPT;
     memcpy(info.host, host.at, host.len);
-    info.client = client;
     struct session *session = session_new(state, &info);
     session->ids = check_blob(&in, ids_blob_new(ids), ids_hash);
     read_results(&in, session, results);
@@ -375,6 +375,12 @@ static void get_keys(struct reader *in, struct principal_info *info)
     }
 }
 
+/* The id of a key is the zxid of its entry. A state from ZooKeeper also has keys that another log has made. */
+static bool is_future_id(const struct state *state, uint64_t id)
+{
+    return id > state->zxid && state->zk_origin.zxid == 0;
+}
+
 int record_read_principal(struct bytes from, struct state *state)
 {
     struct reader in = {from.at, from.len, false};
@@ -396,7 +402,7 @@ int record_read_principal(struct bytes from, struct state *state)
         info.ended_under[1] = get_u64(&in);
         in.bad |= info.ended_under[0] == 0;
     }
-    if (in.bad || in.left > 0 || info.id == PRINCIPAL_REPLICA || info.id > state->zxid ||
+    if (in.bad || in.left > 0 || info.id == PRINCIPAL_REPLICA || is_future_id(state, info.id) ||
         ((info.whole || info.ended) && info.id != PRINCIPAL_MOUNT) || state->version < STATE_VERSION_PRINCIPALS ||
         principal_find(state, info.id) != NULL)
         return ERR_CORRUPT;
@@ -407,7 +413,7 @@ int record_read_credential(struct bytes from, struct state *state)
 {
     struct credential credential;
     if (state->version < STATE_VERSION_CREDENTIALS || !record_parse_credential(from, &credential) ||
-        credential.id <= PRINCIPAL_REPLICA || credential.id > state->zxid ||
+        credential.id <= PRINCIPAL_REPLICA || is_future_id(state, credential.id) ||
         credential.principal == PRINCIPAL_REPLICA ||
         principal_key_check((struct bytes){credential.key, sizeof credential.key}) != ERR_OK ||
         state->credentials.by_id.count >= SHARE_TOTAL(LIMIT_CREDENTIALS) ||

@@ -50,7 +50,7 @@ bool zk_port_changed(struct zk_port *port, const struct changes *changes);
 bool zk_port_tell(struct zk_port *port);
 /* Notifies the watchers of /zookeeper/config that the entry at `zxid` has changed its text. */
 void zk_port_new_config(struct zk_port *port, uint64_t zxid);
-/* Reports that the state has come to this zxid without zk_port_changed, such as from a snapshot. */
+/* Reports that zk_port_changed may have missed renames up to this zxid, as after a snapshot. */
 void zk_port_skip_to(struct zk_port *port, uint64_t zxid);
 /* Limits the watches, the buffers and the connections, for a replica that may use so much memory in all. */
 void zk_port_limit_memory(struct zk_port *port, uint64_t bytes);

@@ -14,7 +14,7 @@ enum { MOVES_SLOTS = 4096 };
 
 /* Initialize it with zeros. */
 struct moves {
-    uint64_t unknown_until;      /* The entries up to this zxid were not passed to moves_note. */
+    uint64_t unknown_until;      /* Renames up to this zxid may not have reached moves_note. */
     uint64_t zxids[MOVES_SLOTS]; /* by id modulo MOVES_SLOTS: the last entry that gave such a znode a new name */
 };
 

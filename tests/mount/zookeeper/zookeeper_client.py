@@ -124,6 +124,15 @@ class Client:
         self.seen = int(zxid)
         return 'done'
 
+    def guess_password(self, session):
+        """Its next connection claims this session, with the password that ZooKeeper derives from the id."""
+        self.session, self.password = int(session, 0), b''
+        seed = self.session ^ 0xb3415c00 ^ 0x5deece66d
+        while len(self.password) < 16:
+            seed = (seed * 0x5deece66d + 11) % (1 << 48)
+            self.password += struct.pack('<I', seed >> 16)
+        return 'done'
+
     def session_id(self): return str(self.session)
     def negotiated(self): return str(self.timeout)
 

@@ -1,0 +1,154 @@
+#include "fs/pactctl/switch/servers.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "proto/net/address.h"
+
+bool servers_has_replica_unit(const struct switch_run *run)
+{
+    return run->host != NULL && run->host->has_systemd;
+}
+
+int servers_check_unit(const struct switch_run *run)
+{
+    if (run->zookeeper_unit == NULL)
+        return EXIT_DONE;
+    if (!systemd_is_running())
+        return fail("--unit needs systemd");
+    char *state = unit_property(run->zookeeper_unit, "LoadState");
+    const int code = strcmp(state, "loaded") == 0 ? EXIT_DONE : fail("the unit %s is %s", run->zookeeper_unit, state);
+    free(state);
+    return code;
+}
+
+/* --- stopping --- */
+
+int servers_stop_replica(struct switch_run *run)
+{
+    if (run->is_trial || run->disk.self != NULL)
+        return EXIT_DONE;
+    if (servers_has_replica_unit(run)) {
+        run->has_stopped_replica = unit_is_active(run->host->replica_unit.name);
+        if (unit_stop(run->host->replica_unit.name) != EXIT_DONE)
+            return EXIT_FAILED;
+    }
+    local_dir_act_as_owner(&run->data);
+    const int error = -disk_posix_open(run->data_path, &run->disk);
+    local_dir_act_as_caller();
+    if (error == EBUSY)
+        return fail("a replica uses %s; stop pactd first", run->data_path);
+    return error == 0 ? EXIT_DONE : fail("%s: %s", run->data_path, strerror(error));
+}
+
+static int check_port_is_free(const struct zoo_address *port)
+{
+    struct address address;
+    char text[ADDRESS_BYTES];
+    snprintf(text, sizeof text, "%s:%u", *port->host != '\0' ? port->host : "0.0.0.0", port->port);
+    if (port->port == 0 || address_resolve(text, &address) != ERR_OK)
+        return EXIT_DONE;
+    const int fd = socket(address.at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return errno == EAFNOSUPPORT ? EXIT_DONE : fail("cannot test port %u: %s", port->port, strerror(errno));
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    const bool is_used = bind(fd, (const struct sockaddr *)&address.at, address.len) != 0 && errno == EADDRINUSE;
+    close(fd);
+    return is_used ? fail("port %u is in use; stop ZooKeeper first", port->port) : EXIT_DONE;
+}
+
+/* The kernel refuses a lease while any process has the file open for writing, even a process in another container. */
+static int check_has_no_writer(const struct local_dir *dir, const char *name, void *arg)
+{
+    (void)arg;
+    const int fd = openat(dir->fd, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return EXIT_DONE;
+    const bool has_writer = fcntl(fd, F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
+    close(fd);
+    return has_writer ? fail("a process writes to %s/%s; stop ZooKeeper first", dir->path, name) : EXIT_DONE;
+}
+
+static int check_logs_have_no_writer(const struct zoo_dir *logs)
+{
+    struct local_dir files = {0};
+    char *path = zoo_dir_files(logs);
+    signal(SIGIO, SIG_IGN); /* The kernel sends it if a writer comes during a lease. */
+    int code = access(path, F_OK) == 0 ? local_dir_open(&files, path) : EXIT_DONE;
+    if (files.path != NULL)
+        code = local_dir_each(&files, check_has_no_writer, NULL);
+    local_dir_close(&files);
+    free(path);
+    return code;
+}
+
+/* ZooKeeper locks no file. */
+int servers_stop_zookeeper(struct switch_run *run)
+{
+    const struct zoo_address *ports[] = {&run->cfg.client, &run->cfg.secure_client, &run->cfg.self->election};
+    if (run->is_trial)
+        return EXIT_DONE;
+    if (run->zookeeper_unit != NULL && !run->has_stopped_zookeeper) {
+        run->has_stopped_zookeeper = unit_is_active(run->zookeeper_unit);
+        if (unit_stop(run->zookeeper_unit) != EXIT_DONE)
+            return EXIT_FAILED;
+    }
+    for (size_t i = 0; i < sizeof ports / sizeof(const struct zoo_address *); i++)
+        if (check_port_is_free(ports[i]) != EXIT_DONE)
+            return EXIT_FAILED;
+    return check_logs_have_no_writer(switch_log_dir(run));
+}
+
+/* --- starting --- */
+
+/* Enabling makes systemd reload its files, for which the clients should not wait. */
+static int start_then_enable(const char *unit, const char *option)
+{
+    const int code = unit_command("start", option, unit);
+    return code != EXIT_DONE || unit_is_enabled(unit) ? code : unit_command("enable", NULL, unit);
+}
+
+static bool has_mount_unit(const struct host *host)
+{
+    return host->replica.is_from_setup && !host_has_foreign_mount(host);
+}
+
+/* The mount's unit is ready only when the cluster has a leader. */
+static int start_pactfs_units(const struct host *host)
+{
+    const int code = start_then_enable(host->replica_unit.name, NULL);
+    return code == EXIT_DONE && has_mount_unit(host) ? start_then_enable(host->mount_unit.name, "--no-block") : code;
+}
+
+static int end_pactfs_units(const struct host *host)
+{
+    const int code = unit_end(host->replica_unit.name);
+    return code == EXIT_DONE && has_mount_unit(host) ? unit_end(host->mount_unit.name) : code;
+}
+
+static void restart_stopped(const struct switch_run *run)
+{
+    const enum switch_position position = switch_position(run);
+    if (run->has_stopped_zookeeper && position == AT_ZOOKEEPER)
+        unit_restart(run->zookeeper_unit);
+    if (run->has_stopped_replica && position != ON_WAY_THERE && !switch_is_given_back(run->data_path))
+        unit_restart(run->host->replica_unit.name);
+}
+
+int servers_start(struct switch_run *run, int code)
+{
+    if (run->disk.self != NULL)
+        disk_posix_close(&run->disk);
+    if (code != EXIT_DONE || run->is_trial) {
+        restart_stopped(run);
+        return code;
+    }
+    const bool is_at_pactd = switch_position(run) == AT_PACTD;
+    if (run->zookeeper_unit != NULL && !is_at_pactd)
+        code = start_then_enable(run->zookeeper_unit, NULL);
+    if (code == EXIT_DONE && servers_has_replica_unit(run))
+        code = switch_is_given_back(run->data_path) ? end_pactfs_units(run->host) : start_pactfs_units(run->host);
+    if (code == EXIT_DONE && run->zookeeper_unit != NULL && is_at_pactd)
+        code = unit_end(run->zookeeper_unit);
+    return code;
+}
