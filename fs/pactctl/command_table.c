@@ -229,14 +229,19 @@ const struct command commands[] = {
     {"whoami", command_whoami, "", "[PATH]", "Show whose key is in use, and what the key may do at PATH.", GROUP_KEYS,
      "/app"},
     {"principals", command_principals, "", "", "List the principals and their permissions.", GROUP_KEYS, ""},
-    {"member", command_member, "", "add ID=HOST:PEERPORT:CLIENTPORT [--observer] | remove ID | replace ID=…",
+    {"member", command_member, "",
+     "add ID=HOST:PEERPORT:CLIENTPORT [--observer] | remove ID | replace ID=… | set ID=…,…",
      "Change the members of a running ensemble. Wait until a new member has caught up.\n"
+     "set         add and remove voters until they are those of the list; wait for no new member\n"
      "--observer  add a member that never votes",
      GROUP_CLUSTER, "add 4=10.0.0.4:7281:7181"},
     {"limits", command_limits, "", "[tree=SIZE|default] [file=SIZE|default]",
      "Show the memory limit of the whole tree with the amount in use, and the limit of a file.\n"
      "With an argument such as tree=512M or file=1M, set that limit.",
      GROUP_CLUSTER, "file=1M"},
+    {"quota", command_quota, "", "PATH [bytes=SIZE nodes=COUNT]",
+     "Show the quota of a directory with the amounts in use, or set the quota. 0 means no limit.", GROUP_CLUSTER,
+     "/app bytes=10M nodes=1000"},
     {"digest", command_digest, "", "", "Print a hash of the whole state, and the zxid of that state.", GROUP_CLUSTER,
      ""},
     {"completion", command_completion, "", "bash|zsh", "Print a shell script that completes commands and paths.",

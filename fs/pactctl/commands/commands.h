@@ -33,7 +33,9 @@ int command_whoami(struct tool *tool, int count, char **words);
 int command_principals(struct tool *tool, int count, char **words);
 int command_invitations(struct tool *tool, int count, char **words);
 int command_limits(struct tool *tool, int count, char **words);
+int command_quota(struct tool *tool, int count, char **words);
 int command_member(struct tool *tool, int count, char **words);
+int member_set(struct tool *tool, int count, char **words);
 
 /* --- what these commands share --- */
 

@@ -320,6 +320,8 @@ static void update_server_file(struct tool *tool)
 int command_member(struct tool *tool, int count, char **words)
 {
     struct requested_change change;
+    if (count > 1 && strcmp(words[1], "set") == 0)
+        return member_set(tool, count - 1, words + 1);
     int code = read_words(count, words, &change);
     if (code == EXIT_DONE)
         code = connect_without_tree(tool, FOR_WRITES, NULL);
