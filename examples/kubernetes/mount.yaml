@@ -1,9 +1,12 @@
-# Mounts the tree at /mnt/pactfs/pact on every node. worker.yaml shows how a pod uses that mount.
+# examples/helm/plain-manifests has rendered this file from the chart.
+# Mounts the tree at /mnt/pactfs/pact on every node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: pactfs
 spec:
+  updateStrategy: # The new pod takes the mount over from the old one.
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   selector:
     matchLabels: { app.kubernetes.io/name: pactfs }
   template:
@@ -12,11 +15,13 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      tolerations:
+        - operator: Exists
       priorityClassName: pactfs
-      tolerations: [{ operator: Exists }]
       hostPID: true # The mount identifies the processes of other pods.
       hostNetwork: true # Sessions and locks show the node's name.
       dnsPolicy: ClusterFirstWithHostNet
+      terminationGracePeriodSeconds: 60
       containers:
         - name: pactfs
           image: pactfs
@@ -24,18 +29,36 @@ spec:
           # mkdir fails on a mount that was killed. pactfs replaces such a mount.
           args:
             - |
+              # A mount of earlier manifests has no placeholder, and cannot hand over. Its pod ends when this pod is ready.
+              while [ -e /mnt/pact/.pact/session ] && ! grep -q '^pactfs-placeholder /mnt/pact ' /proc/mounts; do
+                  touch /run/ready
+                  sleep 0.1
+              done
               mkdir -p /mnt/pact 2>/dev/null
-              exec pactfs -f -o bg,key=/etc/pactfs/mount.key,lost=SIGTERM "$PACTFS_SERVERS" /mnt/pact
+              exec pactfs -f -o "$OPTIONS" "$PACTFS_SERVERS" /mnt/pact
           env:
             - { name: PACTFS_SERVERS, value: "pactd-1:7181,pactd-2:7181,pactd-3:7181" }
-          # There is no liveness probe. pactfs reconnects by itself, and a restart would release all locks of the node.
-          readinessProbe:
-            exec:
-              command: [grep, -q, ^state connected, /mnt/pact/.pact/session]
+            # A pod's first process ignores any signal but SIGKILL, unless the process has a handler.
+            - { name: OPTIONS, value: "takeover,ready=/run/ready,bg,key=/etc/pactfs/mount.key,lost=SIGKILL" }
+          terminationMessagePolicy: FallbackToLogsOnError
+          # The file exists while this pod serves the mount, also in an outage.
+          startupProbe:
+            exec: { command: [test, -e, /run/ready] }
+            periodSeconds: 2
+            timeoutSeconds: 30
+            failureThreshold: 1000000
+          # A rollback can keep a pod that has handed the mount over. Its restart takes the mount back.
+          livenessProbe:
+            exec: { command: [test, -e, /run/ready] }
             periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 60
+          lifecycle:
+            preStop: # A deleted pod waits for its successor.
+              exec: { command: [timeout, "30", sh, -c, "while [ -e /run/ready ]; do sleep 0.2; done"] }
           resources:
-            requests: { cpu: 50m, memory: 128Mi }
+            requests:
+              cpu: 50m
+              memory: 256Mi
           securityContext:
             runAsUser: 0
             privileged: true # Kubernetes requires this for Bidirectional propagation.
@@ -46,11 +69,11 @@ spec:
       volumes:
         - name: mounts
           hostPath: { path: /mnt/pactfs, type: DirectoryOrCreate }
-        - name: run # The next mount finds here the session to end and the processes to fence.
+        - name: run # The next pod finds here the mount to take over, or the session to end and the processes to fence.
           hostPath: { path: /run/pactfs-kubernetes, type: DirectoryOrCreate }
         - name: key
           secret:
-            secretName: pactfs-keys
+            secretName: "pactfs-keys"
             defaultMode: 0400
             items: [{ key: mount.key, path: mount.key }]
 ---

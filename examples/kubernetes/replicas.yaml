@@ -1,4 +1,23 @@
-# Three replicas. They reach each other through the Services of addresses.yaml.
+# examples/helm/plain-manifests has rendered this file from the chart.
+# Draining nodes never takes the majority away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: pactd
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: pactd }
+---
+# These variables are not in the StatefulSet, so that their change restarts no replica.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: pactd
+data:
+  PACTD_ENSEMBLE: 1=pactd-1:7281:7181,2=pactd-2:7281:7181,3=pactd-3:7281:7181
+---
+# The replicas reach each other through the Services of addresses.yaml.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,14 +36,6 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: { app.kubernetes.io/name: pactd }
       securityContext:
         runAsNonRoot: true
         runAsUser: 718
@@ -32,21 +43,32 @@ spec:
         fsGroup: 718
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: "kubernetes.io/hostname"
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: pactd }
       containers:
         - name: pactd
           image: pactfs
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           command: [pactd]
+          envFrom: [{ configMapRef: { name: pactd } }]
           env:
-            - name: PACTD_ENSEMBLE
-              value: 1=pactd-1:7281:7181,2=pactd-2:7281:7181,3=pactd-3:7281:7181
             - { name: PACTD_DATA, value: /var/lib/pactfs/data }
             - { name: PACTD_KEY, value: /etc/pactfs/replica.key }
             - { name: PACTD_LISTEN, value: 0.0.0.0 }
-            - { name: PACTD_SILENCE, value: "1000" } # A busy node can keep a pod waiting for longer than the default.
-            - { name: PACTD_HISTORY, value: 24h }
             - { name: PACTD_HTTP, value: "0.0.0.0:7381" }
             - { name: PACTD_ZOOKEEPER, value: "0.0.0.0:2181" }
             - { name: PACTD_ZOOKEEPER_PLAIN, value: "yes" }
+            - { name: PACTD_HISTORY, value: "24h" }
+            - { name: PACTD_SILENCE, value: "1000" }
             - { name: PACTFS_KEY, value: /etc/pactfs/replica.key } # for pactctl in kubectl exec
           ports:
             - { name: mounts, containerPort: 7181 }
@@ -67,11 +89,9 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
-            requests: { cpu: 100m, memory: 256Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            requests:
+              cpu: 100m
+              memory: 256Mi
           volumeMounts:
             - { name: data, mountPath: /var/lib/pactfs }
             - { name: key, mountPath: /etc/pactfs, readOnly: true }
@@ -80,7 +100,7 @@ spec:
         - { name: var-tmp, emptyDir: {} }
         - name: key
           secret:
-            secretName: pactfs-keys
+            secretName: "pactfs-keys"
             defaultMode: 0440
             items: [{ key: replica.key, path: replica.key }]
   volumeClaimTemplates:
@@ -90,13 +110,3 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 4Gi }
----
-# Draining nodes never takes the majority away.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: pactd
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: pactd }

@@ -33,8 +33,8 @@ spec:
         - name: worker
           image: pactfs # Any image will do: the script uses only bash, flock and stat.
           command: [bash, -ec]
-          # If the node's session ends, the mount sends SIGTERM. If the mount is restarted, stat fails. The lock is lost in
-          # both cases, so the container exits and Kubernetes starts it again.
+          # If the node's session ends, the mount kills the script. If the mount is killed, stat fails. The lock is lost in
+          # both cases, so the container ends and Kubernetes starts it again.
           args:
             - |
               trap exit TERM

@@ -1,0 +1,132 @@
+#!/bin/bash
+# Helm lints and renders the chart, the schema refuses wrong values, and examples/kubernetes agrees with the chart. The chart's
+# scripts guard an upgrade of real replicas, and restore a backup. kubernetes_chart.sh runs the chart on a cluster.
+# shellcheck disable=SC2016  # jq has variables of its own
+. "$(dirname "$0")/../support/lib.sh"
+cd "$(dirname "$0")/../../.." || exit 1
+CHART=$PWD/examples/helm/pactfs
+
+if directory=$(tests/mount/support/install_helm); then
+    PATH=$directory:$PATH
+elif ! installed helm; then
+    [[ ! ${CI:-} ]] || fail "Helm cannot be installed; that needs micromamba or Go"
+    skip
+fi
+export KUBECONFIG=/dev/null
+
+as_json() { python3 -c 'import json, sys, yaml; json.dump([each for each in yaml.load_all(sys.stdin, yaml.CSafeLoader) if each], sys.stdout)'; }
+template() { helm template --kube-version 1.34.0 --namespace "$1" "$2" "$CHART" "${@:3}"; } # NAMESPACE RELEASE OPTION...
+render() { template "${@:2}" | as_json >"$WORK/$1" || fail "the values $1 cannot be rendered"; }  # FILE NAMESPACE RELEASE OPTION...
+holds() { jq -e "def of(\$kind): .[] | select(.kind == \$kind); $2" "$WORK/$1"; }                 # FILE CONDITION
+agree() { diff <(holds "$1" "$3" | jq -S .) <(holds "$2" "$3" | jq -S .) && holds "$1" "$3"; }    # FILE FILE FILTER
+refuses() { local said && ! said=$(template a b --set "$2" 2>&1) && grep -F "$1" <<<"$said"; }    # TEXT VALUE
+
+cat >"$WORK/all.yaml" <<'END'
+image: {pullSecrets: [registry]}
+replicas: 5
+replica: {storageClass: fast, spread: required, filesSecret: jaas, nodeSelector: {disk: ssd}, options: {snapshot-every: 1000000}}
+mount: {options: [session_timeout=30s]}
+teams: {web: {quota: {bytes: 64Mi, nodes: 2000000}}, "123": {}, gone: null}
+zookeeper: {plain: false, tls: {secret: tls}}
+metrics: {serviceMonitor: {enabled: true}, textfileDirectory: /var/lib/metrics}
+backup: {claim: backups, schedule: "@daily"}
+restore: latest
+END
+all=(--values "$WORK/all.yaml")
+check "the defaults pass the linter" helm lint --strict "$CHART"
+check "all features pass the linter" helm lint --strict "$CHART" "${all[@]}"
+version=$("$PACT_BIN/pactctl" --version)
+check "the chart has the programs' version" test "$(grep -cxE "(version|appVersion): ${version#* }" "$CHART/Chart.yaml")" == 2
+
+check "four replicas are refused" refuses replicas replicas=4
+check "a misspelt value is refused" refuses enable mount.enable=false
+check "a team's name is no path" refuses a/b teams.a/b.namespace=a
+check "a quota needs a size" refuses bytes teams.web.quota.bytes=much
+check "the chart's own options of pactd are refused" refuses ensemble replica.options.ensemble=x
+check "a restore needs the backups' claim" refuses backup.claim restore=latest
+
+render all a-b c "${all[@]}"
+render again a-b c "${all[@]}" --is-upgrade
+check "an upgrade renders the same objects" cmp "$WORK/all" "$WORK/again"
+check "the quotas reach the job" holds all 'any(of("Job").spec.template.spec.containers[].args; . == ["123", "0", "0", "web", "64Mi", "2000000"])'
+check "each team has a claim" holds all '[of("PersistentVolumeClaim").metadata | .namespace, .name] == ["123", "c-123", "web", "c-web"]'
+check "only the port with TLS is open" holds all '[.. | numbers | select(IN(2181, 2281))] | unique == [2281]'
+render three a-b c "${all[@]}" --set replicas=3,restore=
+check "scaling and restoring replace no pod" agree all three 'of("StatefulSet", "DaemonSet").spec.template'
+
+render same-name other c "${all[@]}"
+render same-letters a b-c "${all[@]}"
+render same-namespace a-b d "${all[@]}"
+for release in all same-{name,letters,namespace}; do
+    holds "$release" '.[] | select(.kind != "PersistentVolumeClaim") | "\(.kind) \(.metadata.namespace) \(.metadata.name)", (.. | .hostPath?.path | strings)'
+done | sort | uniq -d >"$WORK/shared"
+check "releases share only the node exporter's directory" diff - "$WORK/shared" <<<'"/var/lib/metrics"'
+render small a b --set mount.enabled=false,existingKeys=mine,teams.web.namespace=web
+check "without mounts, everything is in the namespace" holds small 'all(.metadata.namespace == "a")'
+check "existing keys are used" holds small '[.. | .secretName? | strings] | unique == ["mine"]'
+
+cp -r examples/kubernetes "$WORK"
+check "the plain manifests are rendered" examples/helm/plain-manifests "$WORK/kubernetes"
+check "examples/kubernetes agrees with the chart" diff -r examples/kubernetes "$WORK/kubernetes"
+if git archive ff5f721e examples/kubernetes 2>/dev/null | tar -x -C "$WORK" 2>/dev/null; then
+    sed -s '1i ---' "$WORK"/examples/kubernetes/*.yaml | as_json >"$WORK/released"
+    sed -s '1i ---' examples/kubernetes/*.yaml | as_json >"$WORK/plain"
+    check "the names, volumes and immutable fields of 1.4.0 stay" agree released plain 'map(select(.kind != "ConfigMap") |
+        [.kind, .metadata.name, .value, (.spec | .selector, .clusterIP, .serviceName, .podManagementPolicy, .volumeClaimTemplates,
+        .template.spec.volumes)]) | sort'
+else
+    leave_out "this clone lacks the manifests of 1.4.0"
+fi
+
+# --- the scripts ---
+
+cd "$WORK" || exit 1
+KEYS=$WORK/keys PATH=$PACT_BIN:$PATH
+pactctl keygen "$KEYS" >/dev/null
+start_ensemble 3 --silence 1000
+BACKUP_SERVER=127.0.0.1:$(free_ports 1)
+export BACKUP_SERVER PACTFS_SERVERS=$SERVERS PACTFS_KEY=$KEYS/replica.key
+
+await_data() { # I
+    FOUNDED=yes PACTD_ENSEMBLE=$ENSEMBLE PACTD_DATA=$WORK/data-$1 PACTD_CONFIG=$WORK/$1.conf timeout 120 "$CHART/scripts/await-data"
+}
+serve_backup() { timeout 120 "$CHART/scripts/serve-backup" backups "$1"; }
+prepare_upgrade() { SETTINGS=$1 INSTALLED_SETTINGS=old MEMBERS=$ENSEMBLE PACTD_ENSEMBLE=$ENSEMBLE "$CHART/scripts/prepare-upgrade"; }
+tolerates() { ctl --json health | jq -e ".healthy and .failure_tolerance == $1"; }
+
+mkdir backups
+for name in first second; do ctl create /$name x && ctl backup --retain 2 backups; done >/dev/null
+ctl create /third x >/dev/null
+check "a running ensemble needs no backup" serve_backup missing
+check "an empty replica may join a leader" await_data 4
+check "that replica restores nothing" diff /dev/null 4.conf
+stop_replica 1
+eventually tolerates 0
+check "no replica may restart while the first is down" not prepare_upgrade new
+check "other values may change meanwhile" prepare_upgrade old
+start_replica 1 --silence 1000
+eventually tolerates 1
+stop_replica 3
+eventually tolerates 0
+check "an upgrade that has stopped the last replica may be rolled back" prepare_upgrade new
+stop_ensemble
+PACTFS_SERVERS=${SERVERS%%,*} # pactctl waits some seconds for each stopped server.
+check "a replica with data needs no leader" await_data 1
+check "an upgrade with the same members needs no leader" prepare_upgrade new
+
+rm -r data-? "$KEYS"
+pactctl keygen "$KEYS" >/dev/null
+for i in 1 2 3; do
+    await_data $i &>await-$i.log &
+    waiters[i]=$!
+done
+check "an empty replica waits for a backup" eventually grep -q 'has no data' await-1.log
+check "a missing backup fails the job" not serve_backup missing
+serve_backup latest &>serve.log &
+server=$!
+for i in 1 2 3; do check "replica $i gets the backup" wait "${waiters[i]}"; done
+for i in 1 2 3; do start_replica $i --config "$WORK/$i.conf"; done
+check "the job ends when the ensemble has a leader" wait $server
+check "the tree is that of the latest backup" test "$(ctl ls / | paste -s)" == $'first\tsecond'
+stop_ensemble
+finish
