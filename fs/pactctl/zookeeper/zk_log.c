@@ -229,6 +229,9 @@ static const char *record_play(struct zk_tree *tree, struct jute_bytes record)
     const char *wrong = tree->after_gap == 0 ? txn_play(tree, &txn, &reader) : NULL;
     if (tree->after_gap != 0)
         return "the logs have a gap";
+    if (txn.type == ZK_OP_ERROR && tree->digest_zxid == tree->zxid &&
+        tree->zxid != 0) /* A failed request logs no digest. */
+        tree->digest_zxid = txn.zxid;
     tree->zxid = txn.zxid;
     if (reader.left == ZK_DIGEST_RECORD_BYTES)
         zk_digest_read(&reader, txn.zxid, tree);

@@ -67,6 +67,7 @@ connect_all new
     zk kafka set /tree 1 && zk kafka create /sibling # Together these two look like a rename of /tree.
 } >"$WORK/answers"
 check "ZooKeeper takes the znodes" not grep error "$WORK/answers"
+is "the last transaction is a failed one, which has no digest" 'error -110' kafka create /queue
 check "-n confirms the digest of the running ZooKeeper" prints 0 'digest: matches' convert from 1 -n
 mapfile -t PACTD_OPTIONS < <(convert from 1 -n | sed -n 's/^    \(zookeeper-.*\) = /--\1=/p')
 
