@@ -16,6 +16,7 @@
 #include "replica/state/apply/apply.h"
 #include "replica/state/load/excerpt.h"
 #include "replica/state/load/loader.h"
+#include "replica/state/zk_origin.h"
 
 enum {
     SLICE_BYTES = 256 * 1024,
@@ -139,9 +140,14 @@ static int replay_entry(struct past *past, const struct entry *entry, size_t len
     return memory_of(past->state) > past->max_memory ? ERR_TOO_BIG : ERR_OK;
 }
 
+static const struct state *state_reached(const struct past *past)
+{
+    return past->excerpt ? excerpt_state(past->excerpt) : past->state;
+}
+
 static uint64_t zxid_reached(const struct past *past)
 {
-    return past->excerpt ? excerpt_zxid(past->excerpt) : state_zxid(past->state);
+    return state_zxid(state_reached(past));
 }
 
 static void free_excerpt(struct past *past)
@@ -169,6 +175,8 @@ static int end_entries(struct past *past)
 {
     if (past->page)
         return end_page(past);
+    if (past->until.ns != 0 && state_is_pending(state_reached(past)))
+        return ERR_TOO_EARLY; /* A state from ZooKeeper has no stamp, so it seems older than any time. */
     past->until = (struct moment){.zxid = zxid_reached(past)};
     if (past->until.zxid == 0)
         return ERR_TOO_EARLY; /* No entry existed at that moment. */
