@@ -2,12 +2,17 @@
 
 #include <inttypes.h>
 #include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "fs/pactctl/switch/servers.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "proto/base/quantity.h"
 
 #define SOME_FILE "FILE"
+#define ANY_IPV4  "0.0.0.0"
+#define ANY_IP    "[::]"
 
 enum { DEFAULT_TICK_MS = 3000, MIN_TIMEOUT_TICKS = 2, MAX_TIMEOUT_TICKS = 20, VALUE_BYTES = 512 };
 
@@ -17,34 +22,80 @@ static bool read_own_setting(const struct switch_run *run, const char *name, cha
 }
 
 /* Without its unit, the replica may get further options on its command line. */
+static enum finding kind_of_lack(const struct switch_run *run, enum finding kind)
+{
+    return servers_has_replica_unit(run) ? kind : WARNING;
+}
+
 static void report_lack(struct switch_run *run, enum finding kind, const char *name, const char *value)
 {
     if (run->host != NULL)
-        findings_add(&run->findings, servers_has_replica_unit(run) ? kind : WARNING, "pactd.conf lacks %s = %s", name,
-                     value);
+        findings_add(&run->findings, kind_of_lack(run, kind), "pactd.conf lacks %s = %s", name, value);
+}
+
+/* The operator may choose other files and limits than the proposed ones, but no other flags or names of principals. */
+static bool has_setting(const struct switch_run *run, const char *name, const char *value)
+{
+    char own[PATH_MAX];
+    bool is_on = false;
+    if (!read_own_setting(run, name, own))
+        return false;
+    if (strcmp(name, "zookeeper-sasl-remove") == 0)
+        return !strstr(own, "host") == !strstr(value, "host") && !strstr(own, "realm") == !strstr(value, "realm");
+    return strcmp(value, "yes") != 0 || (switch_parse(own, &is_on) == ERR_OK && is_on);
 }
 
 /* `kind` says how bad it is if pactd.conf lacks the setting. A value of NULL adds nothing. */
 static void propose_setting(struct switch_run *run, enum finding kind, const char *name, const char *value)
 {
-    char own[PATH_MAX];
     if (value == NULL || json_object_get(run->settings, name) != NULL)
         return;
     json_object_set_new(run->settings, name, json_text(value, strlen(value)));
-    if (!read_own_setting(run, name, own))
+    if (!has_setting(run, name, value))
         report_lack(run, kind, name, value);
+}
+
+static bool has_ipv6(void)
+{
+    const int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
+}
+
+/* To Java, 0.0.0.0 means all addresses of IPv6 too. */
+static const char *listening_host(const struct zoo_cfg *cfg, const struct zoo_address *address)
+{
+    if (*address->host != '\0' && strcmp(address->host, ANY_IPV4) != 0)
+        return address->host;
+    return has_ipv6() && !zoo_cfg_is_on(cfg, "-Djava.net.preferIPv4Stack") ? ANY_IP : ANY_IPV4;
 }
 
 static void propose_port(struct switch_run *run, const char *name, const struct zoo_address *address)
 {
     char value[VALUE_BYTES], own[PATH_MAX];
-    snprintf(value, sizeof value, "%s:%u", *address->host != '\0' ? address->host : "0.0.0.0", address->port);
+    snprintf(value, sizeof value, "%s:%u", listening_host(&run->cfg, address), address->port);
     propose_setting(run, DOUBT, name, value);
     if (!read_own_setting(run, name, own))
         return;
     const char *colon = strrchr(own, ':');
     if (strtoul(colon != NULL ? colon + 1 : own, NULL, 10) != address->port)
         report_lack(run, DOUBT, name, value);
+    else if (strcmp(own, value) != 0 && !bytes_begin_with(bytes_of_text(own), ANY_IP))
+        findings_add(&run->findings, WARNING,
+                     "pactd.conf has %s = %s, but clients may use other addresses: ZooKeeper has %s", name, own, value);
+}
+
+/* Only this setting keeps the ports of a prepared replica closed. A replica that has given its data back cannot start.
+ */
+static void propose_way_back(struct switch_run *run)
+{
+    static const char name[] = "zookeeper-way-back";
+    propose_setting(run, WARNING, name, "yes");
+    if (run->host != NULL && !has_setting(run, name, "yes") && !switch_is_given_back(run->data_path))
+        findings_add(&run->findings, kind_of_lack(run, DOUBT),
+                     "without %s, pactd could serve an empty tree on ZooKeeper's port after an abort or a reboot",
+                     name);
 }
 
 static void translate_limits(struct switch_run *run)
@@ -158,7 +209,7 @@ void settings_translate(struct switch_run *run)
         propose_port(run, "zookeeper", &cfg->client);
         propose_setting(run, WARNING, "zookeeper-plain", "yes");
     }
-    propose_setting(run, WARNING, "zookeeper-way-back", "yes");
+    propose_way_back(run);
     translate_limits(run);
     if (cfg->secure_client.port != 0)
         translate_tls(run);

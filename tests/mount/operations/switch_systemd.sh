@@ -55,7 +55,7 @@ client_goes_on() { # zookeeper|pactd
 
 refuse_without_settings() {
     check "the playbook refuses replicas without the settings" not run_playbook pactd
-    check "and names them" grep -aq 'pactd.conf lacks zookeeper = 0.0.0.0:2181' "$WORK/played"
+    check "and names them" grep -aq 'pactd.conf lacks zookeeper = [^ ]*:2181' "$WORK/played"
     client_goes_on zookeeper
 }
 

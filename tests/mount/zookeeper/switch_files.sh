@@ -81,6 +81,7 @@ printf '%s\r\n' '! a comment' '# dataDir=/nowhere' 'dataDir=/overridden' "  data
 printf '%s\n' "server.1=[::1]:2888:3888:participant;127.0.0.1:$port" 'server.2=b:2888:3888|c:2888:3888;2181' \
     'server.3=d\:2888\:3888\:observer' >"$cfg.dynamic"
 echo 'JVMFLAGS="-Djute.maxbuffer=0x200000 -Djava.security.auth.login.config=/etc/jaas" # -Dzookeeper.skipACL=yes' >"$zoo/java.env"
+echo JAVA_OPTS=-Djava.net.preferIPv4Stack=true >"$zoo/environment"
 convert from 1 -n >"$WORK/out" 2>"$WORK/warnings"
 check "-n prints the settings" diff - <(sed -n 's/^    //p' "$WORK/out") <<END
 zookeeper = 127.0.0.1:$port
