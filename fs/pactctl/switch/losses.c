@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "fs/pactctl/zookeeper/zk_quota.h"
 #include "fs/pactctl/zookeeper/zk_walk.h"
 #include "replica/state/apply/long_name.h"
 #include "replica/state/zk_origin.h"
@@ -35,6 +36,9 @@ static void find_in_znode(void *arg, const struct zk_visit *visit)
     if (stat->size > counts->max_buffer)
         findings_add(findings, DOUBT, "%s: ZooKeeper and its clients need a jute.maxbuffer above %" PRIu64, visit->path,
                      stat->size);
+    if (strcmp(visit->path, ZK_QUOTAS "/" ZK_QUOTA_LIMITS) == 0)
+        findings_add(findings, REFUSAL, "%s: ZooKeeper cannot start with a quota for the root; remove this znode",
+                     visit->path);
     if (stat->kind == KIND_SYMLINK)
         findings_add(findings, WARNING, "%s: the symlink becomes a znode with its target as data", visit->path);
     if (stat->names > 1)

@@ -62,6 +62,12 @@ check "puts the files back" diff - <(fingerprint "$zoo") <<<"$before"
 convert from 1 >/dev/null && rm -r "$zoo"/*/version-2.before-*
 check "an abort without the old files writes new ones" prints 0 'zxid 0x100000004' convert to 1
 
+echo "# a znode that ZooKeeper cannot load"
+new_host && switch_hosts from 1 && eventually app_is 3
+ctl mkdir /zookeeper/quota/zookeeper_limits
+stop_members 1
+check "stops the way back" prints 1 'cannot start with a quota for the root' convert to 1 -f
+
 echo "# the padding of logs"
 new_host && truncate -s 256M "$log"
 peak_mib() {
