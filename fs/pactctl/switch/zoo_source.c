@@ -50,6 +50,14 @@ void zoo_source_free(struct zoo_source *source)
 
 /* --- checking --- */
 
+/* A follower gets the snapshot of a host that went back later. ZooKeeper's ensembles never write in an epoch of pactd.
+ */
+static bool is_from_way_back(const struct zoo_source *source, uint64_t given_zxid)
+{
+    const uint64_t zxid = (uint64_t)source->tree.zxid, epoch = zxid >> 32;
+    return zxid == given_zxid || (given_zxid != 0 && epoch == given_zxid >> 32 && epoch < source->current_epoch);
+}
+
 /* A server has no log yet if it has only received a leader's snapshot at the beginning of an epoch, or that of
  * to-zookeeper. */
 static void check_completeness(struct switch_run *run, const struct zoo_source *source, uint64_t given_zxid)
@@ -59,7 +67,7 @@ static void check_completeness(struct switch_run *run, const struct zoo_source *
         findings_add(&run->findings, REFUSAL,
                      "%s has no transaction: its logs are missing, or this ZooKeeper has never served",
                      switch_log_dir(run)->path);
-    else if (source->files.lacks_logs && zxid != given_zxid &&
+    else if (source->files.lacks_logs && !is_from_way_back(source, given_zxid) &&
              ((uint32_t)zxid != 0 || zxid >> 32 < source->current_epoch))
         findings_add(&run->findings, DOUBT, "%s has no log, so all changes after zxid 0x%" PRIx64 " would be missing",
                      switch_log_dir(run)->path, zxid);

@@ -68,6 +68,14 @@ ctl mkdir /zookeeper/quota/zookeeper_limits
 stop_members 1
 check "stops the way back" prints 1 'cannot start with a quota for the root' convert to 1 -f
 
+echo "# no write since the way back"
+new_host && switch_hosts from 1 && eventually ctl set /app 4 && stop_members 1
+zxid=$(convert to 1 --json | jq .zxid)
+mv "$zoo"/data/version-2/snapshot.{*,"$(printf %x $((zxid + 5)))"}
+check "a standalone server needs the log of a newer snapshot" refused 'has no log'
+echo $(((zxid >> 32) + 1)) >"$zoo/data/version-2/currentEpoch"
+check "a follower has that snapshot from a leader that went back later" prints 0 converted convert from 1
+
 echo "# the padding of logs"
 new_host && truncate -s 256M "$log"
 peak_mib() {
