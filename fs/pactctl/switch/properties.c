@@ -73,7 +73,7 @@ void properties_parse(const char *text, json_t *into)
     }
 }
 
-static void take_java_option(char *word, json_t *into)
+void properties_take_option(char *word, json_t *into)
 {
     static const char own[] = "-Dzookeeper.";
     char *value = strstr(word, "-D");
@@ -90,6 +90,6 @@ void properties_scan_script(const char *text, json_t *into)
     char *copy = mem_text(text), *rest = copy;
     for (char *line; (line = strsep(&rest, NEWLINES)) != NULL;)
         for (char *word; (word = strsep(&line, BLANKS "\"'\\")) != NULL && *word != '#';)
-            take_java_option(word, into);
+            properties_take_option(word, into);
     free(copy);
 }

@@ -9,5 +9,7 @@ void properties_parse(const char *text, json_t *into);
 /* Finds the options -DNAME=VALUE in a shell script, without running the script. "zookeeper.NAME" is stored as "NAME",
  * which is its name in zoo.cfg. Other names keep their "-D". */
 void properties_scan_script(const char *text, json_t *into);
+/* Does the same for one word, which is modified. */
+void properties_take_option(char *word, json_t *into);
 
 #endif

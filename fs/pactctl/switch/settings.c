@@ -217,6 +217,8 @@ void settings_translate(struct switch_run *run)
         translate_sasl(run);
     if (zoo_cfg_text(cfg, "DigestAuthenticationProvider.superDigest", NULL) != NULL)
         propose_setting(run, WARNING, "zookeeper-super", SOME_FILE);
+    if (cfg->has_unsaved_quotas)
+        findings_add(&run->findings, DOUBT, "add enforceQuota=true to %s, or the hard quotas are dropped", cfg->path);
     report_unsupported(run);
 }
 

@@ -86,6 +86,8 @@ void summary_print(struct switch_run *run, int code)
         print_figures(run);
     if (run->is_trial && run->settings != NULL)
         print_settings(run->settings);
+    if (run->is_trial && run->settings != NULL && !run->cfg.has_command_line)
+        puts("No running ZooKeeper was found, so the Java options of its unit are not considered.");
     printf("%s %s\n", outcomes[run->outcome].sentence, positions[switch_position(run)].sentence);
     if (!run->is_trial && run->outcome != OUTCOME_UNCHANGED && !has_started_server(run))
         printf("Start %s now.\n", switch_position(run) == AT_PACTD ? "pactd" : "ZooKeeper");

@@ -2,7 +2,9 @@
 
 #include <inttypes.h>
 #include <strings.h>
+#include <sys/stat.h>
 
+#include "fs/pactctl/switch/java_process.h"
 #include "fs/pactctl/switch/properties.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
@@ -181,6 +183,23 @@ static void read_java_options(struct zoo_cfg *cfg)
     }
 }
 
+/* The conversion must give the same tree after ZooKeeper has stopped, so enforceQuota counts only in a file. */
+static void add_command_line(struct zoo_cfg *cfg)
+{
+    struct stat owner;
+    char *files = mem_format("%s/version-2", cfg->data_dir);
+    json_t *options = java_process_options(cfg->path, stat(files, &owner) == 0 ? owner.st_uid : 0);
+    free(files);
+    cfg->has_command_line = options != NULL;
+    if (options == NULL)
+        return;
+    cfg->has_unsaved_quotas = zoo_cfg_is_on(&(struct zoo_cfg){.values = options}, "enforceQuota") &&
+                              json_object_get(cfg->values, "enforceQuota") == NULL;
+    json_object_del(options, "enforceQuota");
+    json_object_update_missing(cfg->values, options);
+    json_decref(options);
+}
+
 int zoo_cfg_read(const char *path, struct zoo_cfg *cfg)
 {
     *cfg = (struct zoo_cfg){.path = path, .values = mem_check(json_object())};
@@ -194,9 +213,10 @@ int zoo_cfg_read(const char *path, struct zoo_cfg *cfg)
     cfg->log_dir = zoo_cfg_text(cfg, "dataLogDir", cfg->data_dir);
     if (cfg->data_dir == NULL)
         return fail("%s has no dataDir; is it ZooKeeper's zoo.cfg?", path);
-    if (read_servers(cfg) != EXIT_DONE || find_self(cfg) != EXIT_DONE)
+    if (read_servers(cfg) != EXIT_DONE || find_self(cfg) != EXIT_DONE || find_client_ports(cfg) != EXIT_DONE)
         return EXIT_FAILED;
-    return find_client_ports(cfg);
+    add_command_line(cfg);
+    return EXIT_DONE;
 }
 
 void zoo_cfg_free(struct zoo_cfg *cfg)

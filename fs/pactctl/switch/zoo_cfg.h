@@ -1,5 +1,5 @@
 /* zoo_cfg.h - the configuration of this host's ZooKeeper: zoo.cfg, its dynamic part, myid, and the Java options in the
- * scripts beside zoo.cfg. */
+ * scripts beside zoo.cfg and on the command line of the running server. */
 #ifndef PACT_SWITCH_ZOO_CFG_H
 #define PACT_SWITCH_ZOO_CFG_H
 
@@ -28,6 +28,8 @@ struct zoo_cfg {
     const struct zoo_server *self;
     bool has_custom_quorums; /* Groups, weights or an oracle replace the majority. */
     struct zoo_address client, secure_client;
+    bool has_command_line;   /* The running server was found. */
+    bool has_unsaved_quotas; /* Only its command line has enforceQuota. */
 };
 
 /* Returns EXIT_DONE, or prints a message and returns EXIT_FAILED. Call zoo_cfg_free in either case. */

@@ -113,6 +113,7 @@ END
 for text in 'trust.jks in PEM' maxClientCnxns=60 'longer than the shortest session'; do
     check "and warns: $text" grep -q "$text" "$WORK/warnings"
 done
+check "and says what it could not read" grep -q 'Java options of its unit are not considered' "$WORK/out"
 check "and creates no directory" test ! -e "$WORK/data-1"
 check "--json has the figures" test "$(convert from 1 -n --json 2>/dev/null | jq -c '[.outcome, .system, .sessions, .digest]')" == \
     '["checked","zookeeper",1,"matches"]'

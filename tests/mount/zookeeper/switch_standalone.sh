@@ -21,7 +21,6 @@ configure_hosts 1 maxSessionTimeout=300000 enforceQuota=true snapshot.compressio
     authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 ZK_JAVA_OPTIONS+=("-Djava.security.auth.login.config=$WORK/jaas")
 ZK_CLASSPATH+=$(printf ':%s' /usr/share/java/netty-{handler,common,buffer,codec,resolver,transport*}.jar)
-echo "SERVER_JVMFLAGS='${ZK_JAVA_OPTIONS[*]}'" >"$WORK/zoo-1/java.env"
 chmod 600 "$certificates/server.pem"
 
 connect_all() { # ANSWER
@@ -69,6 +68,7 @@ connect_all new
 check "ZooKeeper takes the znodes" not grep error "$WORK/answers"
 is "the last transaction is a failed one, which has no digest" 'error -110' kafka create /queue
 check "-n confirms the digest of the running ZooKeeper" prints 0 'digest: matches' convert from 1 -n
+check "and finds the options of its command line" prints 0 "zookeeper-sasl = $WORK/jaas" convert from 1 -n
 mapfile -t PACTD_OPTIONS < <(convert from 1 -n | sed -n 's/^    \(zookeeper-.*\) = /--\1=/p')
 
 switch_and_compare from
