@@ -3,14 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/pactctl/zookeeper/zk_values.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/state.h"
 #include "replica/zk/convert/short_name.h"
-
-enum { NS_PER_MS = 1000000 };
 
 bool zk_is_left_out(const struct zk_znode *znode)
 {
@@ -26,33 +25,10 @@ static struct bytes bytes_of(struct jute_bytes bytes)
     return (struct bytes){bytes.at, bytes.len > 0 ? (size_t)bytes.len : 0};
 }
 
-/* Returns false if the ACL is too long or has an invalid entry. */
-static bool pack_acl(struct jute_list list, uint8_t acl[LIMIT_ACL_BYTES], size_t *len)
-{
-    *len = 0;
-    for (struct zk_acl entry; jute_next_acl(&list, &entry);)
-        if (!acl_add(acl, len, (unsigned)entry.perms & ACL_ALL, bytes_of(entry.who.scheme), bytes_of(entry.who.id)))
-            return false;
-    return true;
-}
-
-/* Returns the mode that mounts see. Others may read if the ACL lets everybody read. Only the owner may write. */
-static uint32_t mode_of_acl(struct bytes acl)
-{
-    return acl_of_everybody(acl) & ACL_READ ? 0755 : 0750;
-}
-
 static struct lifetime lifetime_of(const struct zk_znode *znode)
 {
     return (struct lifetime){.container = znode->owner == ZK_OWNER_CONTAINER,
                              .ttl_ms = number_min(zk_znode_ttl_ms(znode), LIMIT_TTL_MS)};
-}
-
-/* Converts to nanoseconds, and clamps a time that would overflow. */
-static int64_t ns_of(int64_t ms)
-{
-    const int64_t most = INT64_MAX / NS_PER_MS;
-    return (ms > most ? most : ms < -most ? -most : ms) * NS_PER_MS;
 }
 
 /* ZooKeeper stores only the number of children created, but the cversion that it shows also counts deletions. The root
@@ -72,7 +48,7 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
     size_t len;
     if (znode->refusal != NULL)
         return znode->refusal;
-    if (!pack_acl(znode->acl, packed, &len))
+    if (!zk_pack_acl(znode->acl, packed, &len))
         return "the ACL is longer than 16 KiB, or has a malformed entry";
     uint8_t *acl = memcpy(mem_alloc(len + path.path.len + 1), packed, len); /* The shortened path follows it. */
     *request = (struct request){.kind = OP_RESTORE};
@@ -80,7 +56,7 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         .create = {.at = path,
                    .kind = KIND_DIRECTORY,
                    .any_kind = true,
-                   .mode = mode_of_acl((struct bytes){acl, len}),
+                   .mode = zk_mode_of_acl((struct bytes){acl, len}),
                    .lifetime = lifetime_of(znode),
                    .data = bytes_of(znode->data),
                    .no_data = znode->data.len < 0,
@@ -90,8 +66,8 @@ const char *zk_restore(const struct zk_znode *znode, struct where path, bool rep
         .aversion = (uint32_t)znode->aversion,
         .cversion = shown_cversion(znode, path.path.len == 0),
         .sequence = znode->creations,
-        .btime_ns = ns_of(znode->ctime_ms),
-        .data_mtime_ns = ns_of(znode->mtime_ms),
+        .btime_ns = zk_time_ns(znode->ctime_ms),
+        .data_mtime_ns = zk_time_ns(znode->mtime_ms),
     };
     short_name_create(&request->restore.create, (char *)acl + len);
     const int code = request_check(request);
