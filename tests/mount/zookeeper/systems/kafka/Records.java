@@ -23,6 +23,8 @@ public class Records {
     static final Map<String, Object> SETTINGS = Map.of(
         "bootstrap.servers", "127.0.0.1:9091,127.0.0.1:9092",
         "acks", "all",
+        // The brokers die in turns, so a client may know only of the broker that dies next.
+        "metadata.recovery.strategy", "rebootstrap",
         "default.api.timeout.ms", 240_000,
         "delivery.timeout.ms", 240_000);
 
