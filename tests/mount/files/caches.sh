@@ -27,7 +27,19 @@ LOOK=0
 calls "$B" >/dev/null
 LOOK=$(asked "$B" true)
 
+# asks_at_most WHAT COUNT COMMAND...: the kernel keeps a name for one second, so a later count depends on the machine's speed
+asks_at_most() {
+    local count
+    count=$(asked "$B" "${@:3}")
+    if ((${EPOCHREALTIME/./} - created_us < 1000000)); then
+        check "$1" test "$count" -le "$2"
+    else
+        timed check "$1" test "$count" -le "$2"
+    fi
+}
+
 echo "# requests"
+created_us=${EPOCHREALTIME/./}
 mkdir -p "$A/deep/er"
 echo small >"$A/deep/er/file"
 sync "$B"
@@ -37,16 +49,16 @@ names_kept=''
 cat "$B/deep/er/file" >/dev/null
 stat "$B/deep/er/file" >/dev/null
 if [[ $names_kept ]]; then
-    check "stat of an unchanged file three levels down: no request" test "$(asked "$B" stat "$B/deep/er/file")" == 0
-    check "a hundred of them: no request" test "$(asked "$B" bash -c "for i in {1..100}; do [[ -f $B/deep/er/file ]]; done")" == 0
+    asks_at_most "stat of an unchanged file three levels down: no request" 0 stat "$B/deep/er/file"
+    asks_at_most "a hundred of them: no request" 0 bash -c "for i in {1..100}; do [[ -f $B/deep/er/file ]]; done"
 fi
 echo changed >"$A/deep/er/file"
 sync "$B"
 eventually settled || fail "events are still pending"
 check "after a change elsewhere: asked again" test "$(asked "$B" stat "$B/deep/er/file")" -ge 1
 if [[ $names_kept ]]; then
-    check "and once" test "$(asked "$B" stat "$B/deep/er/file")" == 0
-    check "cat of it: its attributes, open, read, end of file, flush, release" test "$(asked "$B" cat "$B/deep/er/file")" -le 6
+    asks_at_most "and once" 0 stat "$B/deep/er/file"
+    asks_at_most "cat of it: its attributes, open, read, end of file, flush, release" 6 cat "$B/deep/er/file"
 fi
 
 echo "# changes by other hosts are seen at once"
