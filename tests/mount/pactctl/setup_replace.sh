@@ -7,7 +7,7 @@ cd "$WORK" || exit 1
 clone() { cp -a "$1" "$2" && sed -i "s|$WORK/$1/|$WORK/$2/|" "$2/pactd.conf"; }
 join_as() { on "$1" join --address "127.0.0.$1" "${@:2}" - <invitation; }
 said() { check "  and says: $1" grep -F -- "$1" out; }
-is_missed() { at 1 health | grep "replica $1 .*(unreachable)" && at 2 health | grep "replica $1 .*(unreachable)"; }
+is_missed() { at 1 health | grep "member $1 .*(unreachable)" && at 2 health | grep "member $1 .*(unreachable)"; }
 is_whole() { on 1 health | grep '3 of 3 members.*1 voter may'; }
 
 found
