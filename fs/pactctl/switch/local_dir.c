@@ -57,7 +57,13 @@ void local_dir_close(struct local_dir *dir)
 struct stat local_dir_stat(const struct local_dir *dir, const char *name)
 {
     struct stat status;
-    return fstatat(dir->fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 ? status : (struct stat){0};
+    if (fstatat(dir->fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0)
+        return status;
+    /* Which files exist decides which system has the data. A switch survives an end at any step, but no wrong answer.
+     */
+    if (errno != ENOENT)
+        exit(local_dir_fail(dir, name));
+    return (struct stat){0};
 }
 
 int local_dir_each(const struct local_dir *dir, int (*visit)(const struct local_dir *dir, const char *name, void *arg),

@@ -24,7 +24,7 @@ void local_dir_close(struct local_dir *dir);
 
 /* Prints errno for a name in the directory, and returns EXIT_FAILED. */
 int local_dir_fail(const struct local_dir *dir, const char *name);
-/* Returns all zeros if the name does not exist. */
+/* Returns all zeros if the name does not exist. Any other error ends the process with a message. */
 struct stat local_dir_stat(const struct local_dir *dir, const char *name);
 /* Calls `visit` for each name until it fails. */
 int local_dir_each(const struct local_dir *dir, int (*visit)(const struct local_dir *dir, const char *name, void *arg),

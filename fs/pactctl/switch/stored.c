@@ -117,8 +117,8 @@ int stored_read(struct switch_run *run, struct stored *stored)
 {
     char text[LIMIT_TEXT_BYTES];
     *stored = (struct stored){.state = state_new()};
-    if (!store_is_in(run->data_path))
-        return EXIT_DONE;
+    if (!store_is_in(run->data_path)) /* A store that cannot be read must not pass for an empty one. */
+        return errno == ENOENT ? EXIT_DONE : fail("%s: %s", run->data_path, strerror(errno));
     local_dir_act_as_owner(&run->data);
     const int code = run->disk.self != NULL ? read_disk(&run->disk, stored, text, sizeof text)
                                             : read_beside_replica(run->data_path, stored, text, sizeof text);

@@ -158,8 +158,12 @@ static int replace_deleted_fence(struct zoo_dir *dir, const char *kept)
     return note_change_of(dir);
 }
 
+/* An error after an exchange leaves the known state outdated. A fence that outlasted its journal would pass for an
+ * interrupted way back, and the replica's old store would serve. */
 int zoo_dir_unfence(struct zoo_dir *dir, uint64_t attempt)
 {
+    if (find_state(dir) != EXIT_DONE)
+        return EXIT_FAILED;
     const struct sibling kept = kept_of(dir, dir->state == ZOO_FENCED ? dir->attempt : attempt);
     if ((dir->state == ZOO_MISSING || dir->state == ZOO_EMPTY) &&
         S_ISDIR(local_dir_stat(&dir->parent, kept.name).st_mode))
