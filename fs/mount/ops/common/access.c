@@ -10,6 +10,8 @@
 #include "fs/mount/processes/inquiry.h"
 #include "fs/mount/processes/process.h"
 
+enum { BOTH_TIMES_NOW = FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW };
+
 /* Avoids fuse_req_getgroups, which in libfuse 3.14 searches uninitialized memory. */
 static bool in_group(const struct fuse_ctx *ctx, gid_t gid)
 {
@@ -99,16 +101,23 @@ static bool clears_set_id(fuse_req_t req, const struct node_stat *stat, const st
 /* Anybody who may write may set both times to now. Any other change of times is the owner's. */
 static int check_times(fuse_req_t req, const struct node_stat *stat, int to_set)
 {
-    const int now = FUSE_SET_ATTR_ATIME_NOW | FUSE_SET_ATTR_MTIME_NOW;
-    if (!(to_set & (now | FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) || owns(req, stat))
+    if (!(to_set & (BOTH_TIMES_NOW | FUSE_SET_ATTR_ATIME | FUSE_SET_ATTR_MTIME)) || owns(req, stat))
         return ERR_OK;
-    return (to_set & now) == now ? access_allowed(req, stat, W_OK) : ERR_NOT_PERMITTED;
+    return (to_set & BOTH_TIMES_NOW) == BOTH_TIMES_NOW ? access_allowed(req, stat, W_OK) : ERR_NOT_PERMITTED;
+}
+
+/* The kernel compares the caller with its cached owner, even if that is invalid. Another call may have told the kernel
+ * the new owner since. Only the kernel knows the capabilities of a caller in another pid namespace. */
+static bool may_be_former_owner(const struct fuse_ctx *ctx, const struct node_stat *stat, int to_set)
+{
+    const bool writer_may = (to_set & FUSE_SET_ATTR_SIZE) || (to_set & BOTH_TIMES_NOW) == BOTH_TIMES_NOW;
+    return !writer_may && ctx->pid != 0 && ctx->uid != stat->uid;
 }
 
 int access_check_setattr(fuse_req_t req, const struct node_stat *stat, struct stat *attr, int to_set)
 {
     const struct fuse_ctx *ctx = fuse_req_ctx(req);
-    if (kernel_has_judged(req, stat))
+    if (kernel_has_judged(req, stat) && !may_be_former_owner(ctx, stat, to_set))
         return ERR_OK;
     const struct node_stat staged = as_staged(req, stat);
     stat = &staged;
