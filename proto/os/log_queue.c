@@ -216,3 +216,8 @@ void log_queue_start(void)
     atexit(log_queue_flush);
     pthread_atfork(lock_and_flush, unlock_in_parent, forget_in_child);
 }
+
+void log_queue_bypass(void)
+{
+    atomic_store(&started, false);
+}

@@ -16,6 +16,9 @@
 
 /* Until this call, each caller writes its own line and may block. */
 void log_queue_start(void);
+/* From this call on, each caller writes its own line again, without a lock or an allocation. The handler of a fatal
+ * signal may call it, and may then log. */
+void log_queue_bypass(void);
 /* Waits at most LOG_FLUSH_MS until all lines are written. exit(3) and fork(2) do so too. */
 void log_queue_flush(void);
 /* Writes a line with its newline to standard error. */

@@ -14,6 +14,7 @@
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
 #include "proto/os/clock.h"
+#include "proto/os/log_queue.h"
 #include "proto/os/report.h"
 #include "proto/os/signals.h"
 
@@ -23,6 +24,7 @@ enum {
     AMPLE_PERCENT = 80,     /* The shortage ends below this share. */
     BYTES_PER_MS = 2 * MIB, /* the fastest growth that the pauses allow for */
     PAUSE_MIN_MS = 5,
+    LAST_LINE_S = 5, /* A log that nobody reads delays the end for no longer. */
 };
 
 struct memory_watch {
@@ -35,19 +37,23 @@ struct memory_watch {
 };
 
 /* The allocator has set errno, and abort() leaves it alone. This also covers libraries that abort by themselves.
- * The signal comes from this thread's own call, and report() allocates nothing. */
+ * The handler stays until the line is written, because a second thread may run out of memory meanwhile. */
 static void on_abort(int number)
 {
-    if (errno == ENOMEM)
+    if (errno == ENOMEM) {
+        alarm(LAST_LINE_S);
+        log_queue_bypass();
         report(REPORT_ERROR, "out of memory: the replica ends. Give it more memory before it starts again; "
                              "see MEMORY in pactfs-operations(7)");
+    }
+    signal(number, SIG_DFL);
     raise(number);
 }
 
 static void explain_aborts(void)
 {
     struct sigaction before;
-    const struct sigaction action = {.sa_handler = on_abort, .sa_flags = (int)SA_RESETHAND};
+    const struct sigaction action = {.sa_handler = on_abort};
     if (sigaction(SIGABRT, NULL, &before) == 0 && before.sa_handler == SIG_DFL)
         sigaction(SIGABRT, &action, NULL);
 }
