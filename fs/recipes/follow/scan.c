@@ -99,6 +99,9 @@ static bool is_being_written(const struct scanner *scanner, const char *path, co
 {
     if (scanner->follow == NULL || !S_ISREG(new->status.st_mode) || new->zxid == 0)
         return false;
+    /* The first list has no earlier content to keep, and would lack a live service. */
+    if (scanner->extent == SCAN_DIRECTORY && scanner->last->entries == NULL)
+        return false;
     if (old != NULL && (is_same_commit(old, new) || is_rewritten_unchanged(old, new)))
         return false;
     const bool is_empty = new->content.at != NULL ? new->content.len == 0 : new->status.st_size == 0;

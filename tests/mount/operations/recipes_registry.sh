@@ -29,6 +29,20 @@ check "a backup alone gets a primary server that is down" eventually grep -q 'do
 check "each bad address has had one warning" test "$(grep -c 'web/bad.* is left out' warnings)" = ${#bad[@]}
 kill $!
 
+echo "# a start while an entry raises events"
+echo 127.0.0.1:83 >"$a/web/touched"
+python3 -c 'import os, sys
+while True:
+    os.truncate(sys.argv[1], 13)
+    print(flush=True)' "$a/web/touched" >touches &
+toucher=$!
+eventually test -s touches
+sync "$b"
+on 1 service-discovery @/web first-list 2>/dev/null &
+eventually test -s first-list
+check "the first list has that entry" grep -q '# touched' first-list
+kill $! $toucher
+
 echo "# signals for all processes of a service"
 family() {
     local child
