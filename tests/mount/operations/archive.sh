@@ -10,6 +10,8 @@
 . "$(dirname "$0")/debian.common"
 # shellcheck source=tests/mount/operations/guest.common
 . "$(dirname "$0")/guest.common"
+# shellcheck source=tests/mount/operations/first_look.common
+. "$(dirname "$0")/first_look.common"
 
 debian_tar bullseye bullseye --include=fuse3,inotify-tools,libnss-myhostname,rpm --aptopt='Acquire::Check-Valid-Until "false"'
 new_root guest/root bullseye
@@ -29,24 +31,7 @@ for program in pactd pactfs pactctl pactfs-queue-lock; do
 done
 
 echo "# Debian 11"
-cp "$SOURCES/README.md" "$(dirname "$0")/console.common" "$root/src"
-cat >"$root/src/commands" <<'END'
-mkdir /mnt/pact /mnt/other
-pactfs embedded:/var/lib/pactfs /mnt/pact || exit
-pactfs -o key=/var/lib/pactfs/mount.key "$(</var/lib/pactfs/address)" /mnt/other || exit
-cd "/src/an archive/share/doc/pactfs"
-root=/src page=README.md scratch=/var/lib commands=0
-. /src/console.common
-run_page
-((commands >= 10))
-END
-cat >"$root/src/first_look" <<'END'
-mount -t tmpfs -o mode=777 none /mnt
-mount -t tmpfs -o mode=777 none /var/lib
-mknod -m 666 /var/lib/fuse c 10 229
-mount --bind /var/lib/fuse /dev/fuse
-PATH="/src/an archive/bin:$PATH" timeout 300 setpriv --reuid "$1" --regid "$1" --clear-groups bash /src/commands
-END
+add_first_look "$root" '/src/an archive'
 for uid in 0 65534; do check "the first look passes as user $uid" old "bash -e ../first_look $uid"; done
 port=$(free_ports 2)
 check "pactd keeps its name, finds a name by the host's module, and loads its own plug-in for SASL" old "

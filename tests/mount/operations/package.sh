@@ -4,6 +4,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/package.common
 . "$(dirname "$0")/package.common"
+# shellcheck source=tests/mount/operations/first_look.common
+. "$(dirname "$0")/first_look.common"
 
 check "a package is made" make_package "$WORK"
 package=$(echo "$WORK"/pactfs_*.deb)
@@ -31,6 +33,8 @@ if installed systemd-analyze; then
     check "systemd takes the units" \
         inside systemd-analyze verify --man=no /lib/systemd/system/{pactd,pactfs,pactfs@mnt-pact}.service
 fi
+add_first_look "$WORK/root" /usr
+check "the README's first look passes" inside unshare --mount --pid --fork --mount-proc bash -e /src/first_look 0
 inside bash -c 'echo "id = 1
 ensemble = 1=127.0.0.1:7281:7181" >>/etc/pactfs/pactd.conf'
 port=$((21000 + SRANDOM % 5000)) SERVERS=''
