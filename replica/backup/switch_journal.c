@@ -82,12 +82,13 @@ int switch_journal_read(const char *data, struct switch_journal *journal, char *
     return ERR_OK;
 }
 
-bool switch_is_given_back(const char *data)
+/* Returns 0 or an errno. */
+static int find_given_back(const char *data)
 {
     char *path = mem_format("%s/" SWITCH_GIVEN_BACK, data);
-    const bool exists = access(path, F_OK) == 0;
+    const int error = access(path, F_OK) == 0 ? 0 : errno;
     free(path);
-    return exists;
+    return error;
 }
 
 int switch_admit_replica(const char *data, struct zk_seat *seat, char *text, size_t text_len)
@@ -99,7 +100,10 @@ int switch_admit_replica(const char *data, struct zk_seat *seat, char *text, siz
     if (journal.phase != SWITCH_NONE && journal.phase != SWITCH_DONE)
         return error_say(ERR_BUSY, text, text_len,
                          "%s: a switch was interrupted: run pactctl from-zookeeper or pactctl to-zookeeper", data);
-    if (switch_is_given_back(data))
+    const int error = find_given_back(data);
+    if (error != 0 && error != ENOENT)
+        return error_say(ERR_IO, text, text_len, "%s/" SWITCH_GIVEN_BACK ": %s", data, strerror(error));
+    if (error == 0)
         return error_say(ERR_OTHER_CLUSTER, text, text_len,
                          "%s: pactctl to-zookeeper has given this data to ZooKeeper. Keep the directory; "
                          "pactctl from-zookeeper switches to pactd again",

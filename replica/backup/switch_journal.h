@@ -41,7 +41,6 @@ const char *switch_journal_name(enum switch_phase phase);
 char *switch_journal_format(const struct switch_journal *journal);
 /* Gives zeros if the data directory has no journal. Returns ERR_OK, or an error with a message in `text`. */
 int switch_journal_read(const char *data, struct switch_journal *journal, char *text, size_t text_len);
-bool switch_is_given_back(const char *data);
 
 /* Returns ERR_OK and fills *seat if a replica may use the directory, which the caller has locked. Otherwise `text` says
  * what the operator can do. */

@@ -26,7 +26,7 @@ static void check_former(struct switch_run *run, const struct stored *former)
 {
     struct staged_backup staged;
     const bool is_empty = state_zxid(former->state) == 0;
-    const bool is_replaceable = switch_is_given_back(run->data_path) || (run->is_trial && stored_is_unused(former));
+    const bool is_replaceable = switch_is_given_back(run) || (run->is_trial && stored_is_unused(former));
     if (staged_backup_find(run->data_path, &staged))
         findings_add(&run->findings, REFUSAL, "%s has a backup that waits to be restored", run->data_path);
     if (!is_replaceable && tree_has_own_data(former->state))
@@ -49,7 +49,7 @@ static int read_former(struct switch_run *run, struct heritage *heritage)
     const int code = stored_read(run, &former);
     if (code == EXIT_DONE) {
         check_former(run, &former);
-        heritage_take(heritage, former.state, switch_is_given_back(run->data_path));
+        heritage_take(heritage, former.state, switch_is_given_back(run));
         heritage->former_epoch = former.epochs.accepted;
     }
     state_free(former.state);
@@ -62,7 +62,7 @@ static int discard_stale_conversion(struct switch_run *run)
     struct stored stored = {0};
     if (run->journal.phase != SWITCH_DONE)
         return phases_undo(run);
-    if (switch_is_given_back(run->data_path))
+    if (switch_is_given_back(run))
         return phases_forget(run);
     int code = stored_read(run, &stored);
     if (code == EXIT_DONE && stored_is_unused(&stored))
@@ -103,7 +103,7 @@ static int convert_tree(struct switch_run *run, struct zoo_source *source, struc
     if (!is_storable)
         return EXIT_FAILED;
     struct snapshot_cursor *cursor = new_tree_begin(&tree);
-    const int code = write_store(run, cursor, (uint32_t)number_max(source->accepted_epoch, heritage->former_epoch));
+    const int code = write_store(run, cursor, (uint32_t)number_max(source->epochs.accepted, heritage->former_epoch));
     new_tree_end(&tree, cursor);
     if (heritage->tree_limit_bytes != 0 && tree.tree_bytes > heritage->tree_limit_bytes)
         findings_add(&run->findings, DOUBT, "the tree takes %s, so it could not grow under the cluster's limit of %s",
@@ -115,7 +115,7 @@ static int convert_tree(struct switch_run *run, struct zoo_source *source, struc
 static bool is_unused_since_way_back(const struct zoo_source *source, const struct heritage *heritage)
 {
     return heritage->was_given_back && (uint64_t)source->tree.zxid == heritage->former_zxid &&
-           source->current_epoch == heritage->former_zxid >> 32;
+           source->epochs.current == heritage->former_zxid >> 32;
 }
 
 /* Sets the outcome, and writes the new store if that is OUTCOME_CONVERTED. */

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "proto/net/address.h"
+#include "fs/pactctl/switch/zoo_start.h"
 
 bool servers_has_replica_unit(const struct switch_run *run)
 {
@@ -43,18 +43,10 @@ int servers_stop_replica(struct switch_run *run)
 
 static int check_port_is_free(const struct zoo_address *port)
 {
-    struct address address;
-    char text[ADDRESS_BYTES];
-    snprintf(text, sizeof text, "%s:%u", *port->host != '\0' ? port->host : "0.0.0.0", port->port);
-    if (port->port == 0 || address_resolve(text, &address) != ERR_OK)
-        return EXIT_DONE;
-    const int fd = socket(address.at.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return errno == EAFNOSUPPORT ? EXIT_DONE : fail("cannot test port %u: %s", port->port, strerror(errno));
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
-    const bool is_used = bind(fd, (const struct sockaddr *)&address.at, address.len) != 0 && errno == EADDRINUSE;
-    close(fd);
-    return is_used ? fail("port %u is in use; stop ZooKeeper first", port->port) : EXIT_DONE;
+    const int error = zoo_address_probe(port);
+    if (error == EADDRINUSE)
+        return fail("port %u is in use; stop ZooKeeper first", port->port);
+    return error == 0 ? EXIT_DONE : fail("cannot test port %u: %s", port->port, strerror(error));
 }
 
 /* The kernel refuses a lease while any process has the file open for writing, even a process in another container. */
@@ -131,7 +123,7 @@ static void restart_stopped(const struct switch_run *run)
     const enum switch_position position = switch_position(run);
     if (run->has_stopped_zookeeper && position == AT_ZOOKEEPER)
         unit_restart(run->zookeeper_unit);
-    if (run->has_stopped_replica && position != ON_WAY_THERE && !switch_is_given_back(run->data_path))
+    if (run->has_stopped_replica && position != ON_WAY_THERE && !switch_is_given_back(run))
         unit_restart(run->host->replica_unit.name);
 }
 
@@ -144,11 +136,14 @@ int servers_start(struct switch_run *run, int code)
         return code;
     }
     const bool is_at_pactd = switch_position(run) == AT_PACTD;
+    const struct epochs given = zoo_dir_epochs(&run->zoo_dirs[0], 0);
     if (run->zookeeper_unit != NULL && !is_at_pactd)
         code = start_then_enable(run->zookeeper_unit, NULL);
     if (code == EXIT_DONE && servers_has_replica_unit(run))
-        code = switch_is_given_back(run->data_path) ? end_pactfs_units(run->host) : start_pactfs_units(run->host);
-    if (code == EXIT_DONE && run->zookeeper_unit != NULL && is_at_pactd)
-        code = unit_end(run->zookeeper_unit);
-    return code;
+        code = switch_is_given_back(run) ? end_pactfs_units(run->host) : start_pactfs_units(run->host);
+    if (code != EXIT_DONE || run->zookeeper_unit == NULL)
+        return code;
+    if (is_at_pactd)
+        return unit_end(run->zookeeper_unit);
+    return run->outcome == OUTCOME_CONVERTED ? zoo_start_follow(run, given) : EXIT_DONE;
 }

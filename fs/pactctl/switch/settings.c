@@ -92,7 +92,7 @@ static void propose_way_back(struct switch_run *run)
 {
     static const char name[] = "zookeeper-way-back";
     propose_setting(run, WARNING, name, "yes");
-    if (run->host != NULL && !has_setting(run, name, "yes") && !switch_is_given_back(run->data_path))
+    if (run->host != NULL && !has_setting(run, name, "yes") && !switch_is_given_back(run))
         findings_add(&run->findings, kind_of_lack(run, DOUBT),
                      "without %s, pactd could serve an empty tree on ZooKeeper's port after an abort or a reboot",
                      name);

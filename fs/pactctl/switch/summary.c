@@ -68,6 +68,15 @@ static void print_settings(json_t *settings)
     }
 }
 
+/* zoo_start.h explains the exit. */
+static void print_start_advice(const struct switch_run *run)
+{
+    const bool is_at_pactd = switch_position(run) == AT_PACTD;
+    printf("Start %s now.\n", is_at_pactd ? "pactd" : "ZooKeeper");
+    if (!is_at_pactd && run->outcome == OUTCOME_CONVERTED && run->cfg.server_count > 1)
+        puts("If it exits with status 13, start it again when the other hosts serve.");
+}
+
 void summary_print(struct switch_run *run, int code)
 {
     const struct switch_figures *figures = &run->figures;
@@ -90,5 +99,5 @@ void summary_print(struct switch_run *run, int code)
         puts("No running ZooKeeper was found, so the Java options of its unit are not considered.");
     printf("%s %s\n", outcomes[run->outcome].sentence, positions[switch_position(run)].sentence);
     if (!run->is_trial && run->outcome != OUTCOME_UNCHANGED && !has_started_server(run))
-        printf("Start %s now.\n", switch_position(run) == AT_PACTD ? "pactd" : "ZooKeeper");
+        print_start_advice(run);
 }

@@ -131,13 +131,18 @@ int switch_close(struct switch_run *run, int code)
     return code;
 }
 
+bool switch_is_given_back(const struct switch_run *run)
+{
+    return run->data.path != NULL && local_dir_stat(&run->data, SWITCH_GIVEN_BACK).st_mode != 0;
+}
+
 enum switch_position switch_position(const struct switch_run *run)
 {
     if (run->journal.phase != SWITCH_NONE && run->journal.phase != SWITCH_DONE)
         return ON_WAY_THERE;
     if (run->zoo_dirs[0].state != ZOO_FENCED)
         return AT_ZOOKEEPER;
-    return switch_is_given_back(run->data_path) ? ON_WAY_BACK : AT_PACTD;
+    return switch_is_given_back(run) ? ON_WAY_BACK : AT_PACTD;
 }
 
 const struct zoo_dir *switch_log_dir(const struct switch_run *run)

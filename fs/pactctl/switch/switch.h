@@ -6,8 +6,8 @@
  *     position      journal         mark  fence  who can start          from-zookeeper     to-zookeeper
  *     AT_ZOOKEEPER  none or done    any   no     ZooKeeper              converts           nothing to do
  *     ON_WAY_THERE  another phase   any   any    ZooKeeper, if no fence resumes            undoes the phases
- *     AT_PACTD      none or done    no    yes    pactd                  nothing to do      converts, or undoes the
- * phases ON_WAY_BACK   none or done    yes   yes    nobody                 removes the mark   resumes
+ *     AT_PACTD      none or done    no    yes    pactd                  nothing to do      converts, or undoes them
+ *     ON_WAY_BACK   none or done    yes   yes    nobody                 removes the mark   resumes
  *
  * At AT_ZOOKEEPER without the mark, pactd can start too. Its cluster then has no znodes, or the host is a new member
  * whose ZooKeeper has no files.
@@ -75,6 +75,8 @@ int switch_open(struct switch_run *run, struct tool *tool, int count, char **wor
 /* Returns `code`. */
 int switch_close(struct switch_run *run, int code);
 
+/* Returns whether the mark SWITCH_GIVEN_BACK exists. A read error ends the process with a message. */
+bool switch_is_given_back(const struct switch_run *run);
 enum switch_position switch_position(const struct switch_run *run);
 /* Returns the directory of ZooKeeper's logs. */
 const struct zoo_dir *switch_log_dir(const struct switch_run *run);

@@ -63,7 +63,7 @@ static int write_drafts(const struct switch_run *run, const struct stored *store
 static int fence_replica(const struct switch_run *run)
 {
     const struct stat owner = local_dir_stat(&run->data, ".");
-    if (switch_is_given_back(run->data_path))
+    if (switch_is_given_back(run))
         return local_dir_sync(&run->data);
     return local_dir_write(&run->data, SWITCH_GIVEN_BACK, "", &owner);
 }
@@ -117,7 +117,7 @@ static int check_way_back(struct switch_run *run, const struct stored *stored)
 static int leave_with(struct switch_run *run, const struct stored *stored)
 {
     if (run->journal.phase == SWITCH_DONE && stored_is_unused(stored) && phases_can_undo(run) &&
-        !switch_is_given_back(run->data_path))
+        !switch_is_given_back(run))
         return abort_way_there(run);
     if (state_zk_origin(stored->state)->zxid == 0 && !tree_has_own_data(stored->state))
         return return_without_data(run);
@@ -169,7 +169,7 @@ static int go_to_zookeeper(struct switch_run *run)
     case ON_WAY_THERE:
         return abort_way_there(run);
     case AT_ZOOKEEPER:
-        return switch_is_given_back(run->data_path) ? confirm_given_back(run) : leave_unfenced(run);
+        return switch_is_given_back(run) ? confirm_given_back(run) : leave_unfenced(run);
     default:
         return leave_pactd(run);
     }

@@ -5,13 +5,8 @@
 
 #include <jansson.h>
 
+#include "fs/pactctl/switch/zoo_address.h"
 #include "proto/message.h"
-#include "replica/state/base/membership.h"
-
-struct zoo_address {
-    char host[MEMBER_HOST_BYTES]; /* IPv6 in brackets; empty for all addresses */
-    uint16_t port;                /* 0: there is no such port */
-};
 
 struct zoo_server {
     uint64_t id;

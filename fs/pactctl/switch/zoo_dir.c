@@ -7,6 +7,7 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 #define FENCE_TEXT                                                                                                     \
     "pactd has this data now. This file keeps ZooKeeper from starting: see pactctl to-zookeeper.\nattempt "
@@ -97,6 +98,26 @@ char *zoo_dir_files(const struct zoo_dir *dir)
     if (dir->state != ZOO_FENCED)
         return mem_text(dir->path);
     return mem_format("%s/%s", dir->parent.path, kept_of(dir, dir->attempt).name);
+}
+
+/* A standalone ZooKeeper has no such files. */
+static uint32_t read_epoch(const char *directory, const char *name, uint64_t least)
+{
+    char text[PATH_MAX];
+    char *path = mem_format("%s/%s", directory, name), *content = read_config_file(path, text, sizeof text);
+    const uint64_t epoch = content != NULL ? strtoull(content, NULL, 10) : 0;
+    free(content);
+    free(path);
+    return (uint32_t)number_min(number_max(epoch, least), INT32_MAX);
+}
+
+struct epochs zoo_dir_epochs(const struct zoo_dir *dir, uint64_t zxid)
+{
+    char *files = zoo_dir_files(dir);
+    struct epochs epochs = {.current = read_epoch(files, "currentEpoch", zxid >> 32)};
+    epochs.accepted = read_epoch(files, "acceptedEpoch", epochs.current);
+    free(files);
+    return epochs;
 }
 
 bool zoo_dir_has_attempt(const struct zoo_dir *dir, uint64_t attempt)

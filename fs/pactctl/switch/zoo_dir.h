@@ -10,6 +10,7 @@
 #define PACT_SWITCH_ZOO_DIR_H
 
 #include "fs/pactctl/switch/local_dir.h"
+#include "replica/store/store.h"
 
 enum zoo_dir_state { ZOO_MISSING, ZOO_EMPTY, ZOO_FILLED, ZOO_FENCED };
 
@@ -26,6 +27,8 @@ int zoo_dir_open(struct zoo_dir *dir, const char *configured);
 void zoo_dir_close(struct zoo_dir *dir);
 /* Returns where ZooKeeper's files are now. The caller frees the path. */
 char *zoo_dir_files(const struct zoo_dir *dir);
+/* Returns the epochs in those files. Neither is below the epoch of `zxid`. */
+struct epochs zoo_dir_epochs(const struct zoo_dir *dir, uint64_t zxid);
 bool zoo_dir_has_attempt(const struct zoo_dir *dir, uint64_t attempt);
 /* Returns why version-2 cannot be exchanged, or NULL. */
 const char *zoo_dir_obstacle(const struct zoo_dir *dir);

@@ -13,17 +13,6 @@ enum { LIVE_READS = 3 }; /* The files can look damaged while ZooKeeper writes or
 
 /* --- reading --- */
 
-/* A standalone ZooKeeper has no such files. */
-static uint32_t read_epoch(const char *directory, const char *name, uint64_t least)
-{
-    char text[PATH_MAX];
-    char *path = mem_format("%s/%s", directory, name), *content = read_config_file(path, text, sizeof text);
-    const uint64_t epoch = content != NULL ? strtoull(content, NULL, 10) : 0;
-    free(content);
-    free(path);
-    return (uint32_t)number_min(number_max(epoch, least), INT32_MAX);
-}
-
 int zoo_source_read(const struct switch_run *run, struct zoo_source *source)
 {
     char text[2 * PATH_MAX];
@@ -35,8 +24,7 @@ int zoo_source_read(const struct switch_run *run, struct zoo_source *source)
         if (is_read && (source->files.warning == NULL || source->files.lacks_logs))
             break;
     }
-    source->current_epoch = read_epoch(snapshots, "currentEpoch", (uint64_t)source->tree.zxid >> 32);
-    source->accepted_epoch = read_epoch(snapshots, "acceptedEpoch", source->current_epoch);
+    source->epochs = zoo_dir_epochs(&run->zoo_dirs[0], (uint64_t)source->tree.zxid);
     free(snapshots);
     free(logs);
     return is_read ? EXIT_DONE : fail("%s", text);
@@ -55,7 +43,7 @@ void zoo_source_free(struct zoo_source *source)
 static bool is_from_way_back(const struct zoo_source *source, uint64_t given_zxid)
 {
     const uint64_t zxid = (uint64_t)source->tree.zxid, epoch = zxid >> 32;
-    return zxid == given_zxid || (given_zxid != 0 && epoch == given_zxid >> 32 && epoch < source->current_epoch);
+    return zxid == given_zxid || (given_zxid != 0 && epoch == given_zxid >> 32 && epoch < source->epochs.current);
 }
 
 /* A server has no log yet if it has only received a leader's snapshot at the beginning of an epoch, or that of
@@ -68,7 +56,7 @@ static void check_completeness(struct switch_run *run, const struct zoo_source *
                      "%s has no transaction: its logs are missing, or this ZooKeeper has never served",
                      switch_log_dir(run)->path);
     else if (source->files.lacks_logs && !is_from_way_back(source, given_zxid) &&
-             ((uint32_t)zxid != 0 || zxid >> 32 < source->current_epoch))
+             ((uint32_t)zxid != 0 || zxid >> 32 < source->epochs.current))
         findings_add(&run->findings, DOUBT, "%s has no log, so all changes after zxid 0x%" PRIx64 " would be missing",
                      switch_log_dir(run)->path, zxid);
     else if (!source->files.lacks_logs && source->files.warning != NULL)
@@ -76,10 +64,10 @@ static void check_completeness(struct switch_run *run, const struct zoo_source *
     else if (source->tree.has_cut_log)
         findings_add(&run->findings, DOUBT, "%s: the last log is cut off after zxid 0x%" PRIx64,
                      switch_log_dir(run)->path, zxid);
-    if (zxid < given_zxid && source->current_epoch <= given_zxid >> 32)
+    if (zxid < given_zxid && source->epochs.current <= given_zxid >> 32)
         findings_add(&run->findings, DOUBT,
                      "ZooKeeper's files are older than the data that to-zookeeper has taken from %s", run->data_path);
-    if (source->accepted_epoch == INT32_MAX)
+    if (source->epochs.accepted == INT32_MAX)
         findings_add(&run->findings, REFUSAL, "ZooKeeper has reached the highest epoch");
 }
 

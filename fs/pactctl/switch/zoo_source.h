@@ -9,7 +9,7 @@
 struct zoo_source {
     struct zk_files files;
     struct zk_tree tree;
-    uint32_t current_epoch, accepted_epoch; /* at least the epoch of the tree's zxid */
+    struct epochs epochs; /* at least the epoch of the tree's zxid */
 };
 
 /* Returns EXIT_DONE, or prints a message and returns EXIT_FAILED. Call zoo_source_free in either case. */

@@ -35,7 +35,7 @@ for order in '3 1 2' '1 2 3' '2 3 1'; do
         switch_hosts "$way" "$first"
         check "the load goes on without host $first" load_goes_on
         switch_hosts "$way" "$second" "$third"
-        check "all serve after $way-zookeeper" eventually all_serve 1 2 3
+        check "all serve after $way-zookeeper" eventually all_serve_again 1 2 3 || finish
     done
     check "the observer, which was never converted, serves again" eventually all_serve 4
     load_goes_on
