@@ -38,7 +38,9 @@ for i in 1 2 3; do write_zookeeper $i; done
 switch_hosts from 1 2 3
 eventually ctl set /app stored || fail "pactd does not serve"
 eventually same_digests
-late=$(leader) && first=$((late % 3 + 1)) && second=$((first % 3 + 1))
+late=$(leader)
+first=$((late % 3 + 1))
+second=$((first % 3 + 1))
 
 stop_members $first
 go_back_with_unit $first
