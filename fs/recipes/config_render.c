@@ -69,7 +69,7 @@ static bool run_template(struct renderer *renderer)
         fail_on("standard input", errno);
         return false;
     }
-    const struct pathname pwd = pathname_logical(renderer->directory);
+    const struct pathname pwd = pathname_for_pwd(renderer->directory);
     renderer->scan_ms = clock_boot_ms() + RECIPE_RETRY_MS;
     const struct hook hook = {.command = renderer->command,
                               .redirections = {input, renderer->file.draft, renderer->directory, pwd.text},

@@ -45,18 +45,15 @@ struct pathname pathname_resolve(const char *path)
     return pathname_join(directory.text, pathname_last(at.text).text);
 }
 
-struct pathname pathname_logical(const char *directory)
+struct pathname pathname_for_pwd(const char *directory)
 {
-    char *start = *directory != '/' ? get_current_dir_name() : NULL, *rest;
-    struct pathname at = pathname_format("%s", start != NULL ? start : "/"), steps = pathname_format("%s", directory);
-    free(start);
-    for (const char *step = strtok_r(steps.text, "/", &rest); step != NULL; step = strtok_r(NULL, "/", &rest)) {
-        if (strcmp(step, "..") == 0)
-            at = pathname_parent(pathname_resolve(at.text).text);
-        else if (strcmp(step, ".") != 0)
-            at = pathname_join(at.text, step);
-    }
-    return at;
+    const char *inherited = getenv("PWD");
+    struct stat named, wanted;
+    struct pathname resolved;
+    if (inherited != NULL && *inherited == '/' && stat(inherited, &named) == 0 && stat(directory, &wanted) == 0 &&
+        is_same_inode(&named, &wanted))
+        return pathname_format("%s", inherited);
+    return realpath(directory, resolved.text) != NULL ? resolved : pathname_format("%s", directory);
 }
 
 bool pathname_follow_link(struct pathname *path)

@@ -20,8 +20,9 @@ struct pathname pathname_last(const char *path);
 bool pathname_follow_link(struct pathname *path);
 /* Returns the absolute path without symlinks. The file need not exist. */
 struct pathname pathname_resolve(const char *path);
-/* Returns the absolute path that a shell puts into PWD. Symlinks stay, unless ".." follows. */
-struct pathname pathname_logical(const char *directory);
+/* Returns the PWD of a shell that starts in the directory. That is the inherited value if it names the directory, and
+ * otherwise the path without symlinks. */
+struct pathname pathname_for_pwd(const char *directory);
 
 bool is_same_inode(const struct stat *a, const struct stat *b);
 

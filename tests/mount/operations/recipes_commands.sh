@@ -24,7 +24,12 @@ check "a template needs no #!" eventually holds scripted ran
 on 0 config-reload @/web/f no-such-command 2>missing &
 check "a missing command is reported" eventually grep -q 'no-such-command has failed' missing
 render bin/../m0/./current/ directory printenv PWD &
-check "a template has its PWD" eventually holds directory "$a/current"
+check "a template has its PWD" eventually holds directory "$a/web"
+ln -s "$a/empty" link
+render link beside sh -c 'cd ../web && cat f' &
+check "cd .. starts at the target of a symlink" eventually holds beside here
+(cd link && render . "$WORK/inherited" printenv PWD) &
+check "the caller's name for the directory stays" eventually holds inherited "$WORK/link"
 
 echo "# the standard input"
 printf '%s\n' one two >list
