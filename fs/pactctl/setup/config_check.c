@@ -54,17 +54,6 @@ static int run_check(const struct host *host, const char *path)
     return status == 0 ? EXIT_DONE : fail("the settings have not passed pactd --check, so nothing was changed");
 }
 
-/* With another directory, the replica would start without its data. */
-static int check_same_data(const struct host *host)
-{
-    char data[PATH_MAX] = "";
-    read_setting(host->dir.path, CANDIDATE, "data", data, sizeof data);
-    if (!host->replica.is_configured || strcmp(data, host->replica.sets_data ? host->replica.data : "") == 0)
-        return EXIT_DONE;
-    return fail("`data` must stay %s; to move the data, see \"Data on another disk\" in pactfs-operations(7)",
-                host->replica.data);
-}
-
 int config_check(const struct host *host, const char *text)
 {
     const mode_t readable = 0644;
@@ -72,9 +61,7 @@ int config_check(const struct host *host, const char *text)
     int error = draft_file_write(path, text, readable, DRAFT_REPLACES);
     if (error == 0 && chmod(path, readable) != 0) /* The umask may exclude the replica's user. */
         error = errno;
-    int code = error == 0 ? check_same_data(host) : fail("%s: %s", path, strerror(error));
-    if (code == EXIT_DONE)
-        code = run_check(host, path);
+    const int code = error == 0 ? run_check(host, path) : fail("%s: %s", path, strerror(error));
     unlink(path);
     free(path);
     return code;

@@ -4,8 +4,7 @@
 
 #include "fs/pactctl/setup/host.h"
 
-/* Returns EXIT_DONE if `pactd --check` accepts the text, and an existing replica keeps its data directory. Otherwise it
- * prints the reason, and returns EXIT_FAILED. */
+/* Returns EXIT_DONE if `pactd --check` accepts the text. Otherwise it prints the reason, and returns EXIT_FAILED. */
 int config_check(const struct host *host, const char *text);
 
 #endif

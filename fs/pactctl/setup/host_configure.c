@@ -84,11 +84,23 @@ static void print_outcome(const struct tool *tool, enum configure_outcome outcom
         puts(sentences[outcome]);
 }
 
-static int configure(struct host *host, const struct overrides *overrides, bool only_checks, uint64_t patience_ms)
+/* With another directory, the replica would start without its data. That is no error, because old and new replicas
+ * can share their settings. */
+static void keep_data_directory(const struct host *host, struct overrides *overrides)
+{
+    const char *ignored = overrides_keep(overrides, "data");
+    if (ignored != NULL && strcmp(ignored, host->replica.data) != 0)
+        fail("warning: `data` stays %s; to move the data, see \"Data on another disk\" in pactfs-operations(7)",
+             host->replica.data);
+}
+
+static int configure(struct host *host, struct overrides *overrides, bool only_checks, uint64_t patience_ms)
 {
     char *old = read_clean_text(host->dir.files[FILE_PACTD_CONF].path);
     if (old == NULL)
         return EXIT_FAILED;
+    if (host->replica.is_configured)
+        keep_data_directory(host, overrides);
     char *text = overrides_apply(overrides, old);
     const enum configure_outcome outcome = plan_outcome(host, !has_same_lines(old, text), only_checks);
     int code = outcome == SETTINGS_UNCHANGED ? EXIT_DONE : config_check(host, text);

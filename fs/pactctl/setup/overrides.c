@@ -38,6 +38,7 @@ static const char *refuse_override(const struct overrides *overrides, const stru
 int overrides_parse(struct overrides *overrides, char *text)
 {
     overrides->count = 0;
+    overrides->kept_name = NULL;
     while (text != NULL) {
         struct config_line line;
         const char *wrong = split_line(strsep(&text, "\n"), &line);
@@ -53,9 +54,22 @@ int overrides_parse(struct overrides *overrides, char *text)
     return EXIT_DONE;
 }
 
-/* Prints what becomes of a line of pactd.conf. Returns the override that the line fulfils, or NULL. */
-static const struct config_line *rewrite_line(const struct overrides *overrides, const char *text, FILE *to)
+const char *overrides_keep(struct overrides *overrides, const char *name)
 {
+    const struct config_line *override = find_override(overrides, name);
+    overrides->kept_name = name;
+    return override != NULL ? override->value : NULL;
+}
+
+static bool is_kept_setting(const struct overrides *overrides, const char *name)
+{
+    return name != NULL && overrides->kept_name != NULL && strcmp(name, overrides->kept_name) == 0;
+}
+
+/* Prints what becomes of a line of pactd.conf. Returns the override that the line fulfils, or NULL. */
+static const struct config_line *rewrite_line(const struct overrides *overrides, const char *written, FILE *to)
+{
+    const char *text = written;
     struct config_line line;
     if (strncmp(text, REPLACED_PREFIX, strlen(REPLACED_PREFIX)) == 0)
         text += strlen(REPLACED_PREFIX);
@@ -63,8 +77,11 @@ static const struct config_line *rewrite_line(const struct overrides *overrides,
     const struct config_line *override = find_override(overrides, line.name);
     const bool fulfils = override != NULL && strcmp(override->value, line.value) == 0;
     const bool was_added = line.name != NULL && strstr(text, ADDED_SUFFIX) != NULL;
+    const bool is_kept = is_kept_setting(overrides, line.name);
     free(line.parts);
-    if (fulfils)
+    if (is_kept)
+        fprintf(to, "%s\n", written);
+    else if (fulfils)
         fprintf(to, "%s\n", text);
     else if (!was_added)
         fprintf(to, "%s%s\n", override != NULL ? REPLACED_PREFIX : "", text);
@@ -83,7 +100,7 @@ char *overrides_apply(const struct overrides *overrides, const char *config)
             is_fulfilled[fulfilled - overrides->list] = true;
     }
     for (size_t i = 0; i < overrides->count; i++)
-        if (!is_fulfilled[i])
+        if (!is_fulfilled[i] && !is_kept_setting(overrides, overrides->list[i].name))
             fprintf(to, "%s" ADDED_SUFFIX "\n", overrides->list[i].text);
     fclose(to);
     free(copy);

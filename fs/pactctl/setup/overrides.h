@@ -18,11 +18,14 @@ struct config_line {
 struct overrides {
     struct config_line list[OVERRIDES_MAX];
     size_t count;
+    const char *kept_name; /* borrowed; may be NULL */
 };
 
 /* Splits a text in the format of pactd.conf, which the result borrows. Returns EXIT_DONE, or prints a message and
  * returns EXIT_USAGE. Call overrides_free even after a failure. */
 int overrides_parse(struct overrides *overrides, char *text);
+/* Makes overrides_apply leave this one setting as it is. Returns the borrowed value that is then ignored, or NULL. */
+const char *overrides_keep(struct overrides *overrides, const char *name);
 /* Returns `config` with these overrides in place of the earlier ones. The caller frees the text. */
 char *overrides_apply(const struct overrides *overrides, const char *config);
 void overrides_free(struct overrides *overrides);

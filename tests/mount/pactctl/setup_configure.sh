@@ -12,7 +12,7 @@ is_refused() { # MESSAGE LINE...
 }
 
 mkdir "$WORK/1"
-printf 'History: 24h # by hand\r\nlog-level = info' >"$conf"
+printf 'History: 24h # by hand\r\ndata = /replaced\nlog-level = info' >"$conf"
 gives "a setting that the file has already changes nothing" false configure 'history = 24h'
 check "a wrong value is refused before init" is_refused 'not a number of milliseconds' 'silence = 1'
 data="data = \"$WORK/other #disk\""
@@ -34,14 +34,16 @@ check "an unknown setting is refused" is_refused 'no such setting' "$data" 'hist
 check "a line without a value is refused" is_refused 'no value' "$data" 'history ='
 check "a repeated setting is refused" is_refused 'given twice' "$data" 'history = 1h' 'History = 2h'
 check "too many settings are refused" is_refused 'too many' name{1..65}=1
-check "another data directory is refused" is_refused 'must stay' 'data = /elsewhere'
-check "the data directory cannot be left out" is_refused 'must stay' 'history = 1h'
 for name in id ensemble key adopt recover restore; do check "$name is refused" is_refused 'makes no repair' "$data" "$name = 1"; done
 exits 1 'No such file' on 1 host configure "$WORK/missing"
 exits 2 'host takes' on 1 host configure
 
 gives "settings are taken back" true configure "$data"
 check "the file is as before" diff "$conf" "$WORK/original"
+gives "the data directory stays if it is left out" false configure '# nothing'
+exits 0 "stays $WORK/other #disk" on 1 host configure <(printf '%s\n' 'data = /elsewhere' 'history = 1h')
+gives "the settings beside another directory are written" 1h values_of history
+check "but that directory is not" diff <(grep data "$conf") <(grep data "$WORK/original")
 check "the checked copy is gone" test ! -e "$conf.candidate"
 stop 1
 finish

@@ -68,6 +68,11 @@
   any_errors_fatal: true
   changed_when: pactfs_checked.rc == 0 and (pactfs_checked.stdout | from_json).changed
 
+- name: Show the warnings about the settings
+  ansible.builtin.debug:
+    msg: "{{ pactfs_checked.stderr }}"
+  when: pactfs_checked.stderr | default('') | length > 0
+
 - name: Note what the host needs
   vars:
     pactfs_found: "{{ pactfs_status.stdout | default('{}', true) | from_json }}"
