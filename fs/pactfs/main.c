@@ -195,10 +195,10 @@ int main(int argc, char **argv)
         return continue_mount(&options, inheritance);
     if (!ready_file_prepare(&options))
         return STATUS_USAGE;
-    if (!options.foreground)
-        close_inherited(&options);
     const int status = options.mount.takeover ? prepare_takeover(&options) : prepare_mount(&options);
     if (status)
         return status;
+    if (!options.foreground)
+        close_inherited(&options);
     return supervise(&options, options.foreground ? -1 : go_to_background());
 }

@@ -209,4 +209,9 @@ cp "$WORK/said" "$WORK/told"
 check "writing" grep -q 'a user can write' "$WORK/told"
 check "modes are enforced" grep -q 'modes are enforced' "$WORK/told"
 check "unmounting ends it" eventually not runs "embedded:$WORK/theirs/data" "$WORK/theirs/mnt"
+
+echo "# a mount point below a descriptor"
+check "the daemon finds it" "$pactfs" "embedded:$WORK/by-descriptor" /dev/fd/7/mnt 7<"$WORK"
+check "the tree is mounted there" umount "$mnt"
+check "that daemon ends" eventually not runs "embedded:$WORK/by-descriptor" /dev/fd/7/mnt
 finish
