@@ -5,7 +5,6 @@
 
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/unnamed.h"
-#include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/files/file.h"
@@ -87,15 +86,6 @@ static void submit(fuse_req_t req, struct node_change *change, const struct trai
     path_check_submit(call, trail, ops, count);
 }
 
-/* Returns whether the view shows already that the kernel may have followed a path that is gone. */
-static bool has_moved(struct mount *mount, const struct trail *trail)
-{
-    cache_begin_read(mount->cache);
-    const bool moved = routes_have_moved(mount, trail);
-    cache_end_read(mount->cache);
-    return moved;
-}
-
 void by_path_submit(fuse_req_t req, struct node_change *change)
 {
     struct mount *mount = mount_of(req);
@@ -111,7 +101,7 @@ void by_path_submit(fuse_req_t req, struct node_change *change)
     const struct op_check check = {
         .at = {change->parent, bytes_of_text(change->name)}, .version = NO_VERSION_CHECK, .expect_id = change->id};
     trail->ids[trail->count++] = change->parent;
-    if (has_moved(mount, trail))
+    if (path_check_is_in_doubt(mount, trail))
         go_on_stale(req, change, true);
     else
         submit(req, change, trail, &(struct request){.kind = OP_CHECK, .check = check});

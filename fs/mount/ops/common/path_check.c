@@ -18,6 +18,14 @@ static void send_back(fuse_req_t req, uint64_t directory)
     fuse_reply_err(req, ESTALE);
 }
 
+bool path_check_is_in_doubt(struct mount *mount, const struct trail *trail)
+{
+    cache_begin_read(mount->cache);
+    const bool moved = routes_have_moved(mount, trail);
+    cache_end_read(mount->cache);
+    return moved;
+}
+
 bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail)
 {
     return path_check_begin_move(req, parent, parent, trail);
@@ -39,12 +47,17 @@ bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_pare
         trail->count = 0;
     if (!trail->count || trail->repeated || mount_writable(mount) != ERR_OK)
         return true;
-    cache_begin_read(mount->cache);
-    const bool moved = routes_have_moved(mount, trail);
-    cache_end_read(mount->cache);
+    const bool moved = path_check_is_in_doubt(mount, trail);
     if (moved)
         send_back(req, id);
     return !moved;
+}
+
+static struct request failing_check(const struct mount *mount)
+{
+    const struct where root = {mount->root, bytes_of_text("")};
+    return (struct request){.kind = OP_CHECK,
+                            .check = {.at = root, .version = NO_VERSION_CHECK, .expect_id = mount->root + 1}};
 }
 
 void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count)
@@ -52,17 +65,21 @@ void path_check_submit(struct call *call, const struct trail *trail, const struc
     struct route routes[TRAIL_ZNODES];
     size_t checks = 0;
     const size_t znodes = trail->count && route_can_check(call->mount) ? trail->count : 0;
-    struct request *all = mem_array(znodes + count, sizeof *all);
+    struct request *all = mem_array(znodes + 1 + count, sizeof *all);
     for (size_t i = 0; i < znodes; i++) {
         if (!route_find(call->mount, trail->ids[i], 0, &routes[checks]))
             continue;
         all[checks] = route_check(&routes[checks]);
         checks++;
     }
+    /* If the view has learnt of a move since the call began, these routes are not the ones that the kernel followed. */
+    const size_t found = checks;
+    if (znodes && !trail->repeated && path_check_is_in_doubt(call->mount, trail))
+        all[checks++] = failing_check(call->mount);
     memcpy(all + checks, ops, count * sizeof *ops);
     const struct request multi = {.kind = OP_MULTI, .multi = {all, checks + count}};
     call_submit(call, multi.multi.count == 1 ? all : &multi);
-    for (size_t i = 0; i < checks; i++)
+    for (size_t i = 0; i < found; i++)
         route_clear(&routes[i]);
     free(all);
 }

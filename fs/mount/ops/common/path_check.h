@@ -8,13 +8,17 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/ops/common/call.h"
 
+/* Returns whether the view shows already that the kernel may have followed a path that is gone. Call it outside the
+ * gate of cache.h. */
+bool path_check_is_in_doubt(struct mount *mount, const struct trail *trail);
 /* Begins the check of a call that changes names in the directory `parent`. Call it once, when the handler begins. It
  * takes the caller's expected retry (retry.h). Returns false if the path is in doubt already; the call has then been
  * answered. */
 bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail);
 /* Does the same for a call that has two directories. */
 bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_parent, struct trail *trail);
-/* Works like call_submit for one transaction of the checks and `ops`. call->parent must be the directory. */
+/* Works like call_submit for one transaction of the checks and `ops`. call->parent must be the directory. Call it
+ * outside the gate. */
 void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count);
 /* Returns whether a check has failed. If so, it has answered the call. The call's `finish` begins with this. */
 bool path_check_failed(const struct call *call, const struct result *result);
