@@ -2,6 +2,7 @@
 
 HERE and THERE are two mounts. The relay can keep HERE from hearing of a quota, so that only the replica refuses."""
 import concurrent.futures
+import ctypes
 import errno
 import mmap
 import os
@@ -33,8 +34,10 @@ def set_quota(size=1000):
 
 
 def rotate():
-    (THERE / 'f').rename(THERE / 'f.1')
-    (THERE / 'f').write_bytes(OLD)
+    """The name never disappears, because a lookup on a mount that lags may fail with ENOENT."""
+    (THERE / 'f.1').write_bytes(OLD)
+    cwd, exchange = -100, 2  # AT_FDCWD, RENAME_EXCHANGE
+    assert ctypes.CDLL(None).renameat2(cwd, bytes(THERE / 'f'), cwd, bytes(THERE / 'f.1'), exchange) == 0
 
 
 def error_of(call, *arguments):
