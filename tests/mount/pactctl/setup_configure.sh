@@ -41,7 +41,9 @@ exits 2 'host takes' on 1 host configure
 gives "settings are taken back" true configure "$data"
 check "the file is as before" diff "$conf" "$WORK/original"
 gives "the data directory stays if it is left out" false configure '# nothing'
-exits 0 "stays $WORK/other #disk" on 1 host configure <(printf '%s\n' 'data = /elsewhere' 'history = 1h')
+configure 'data = /elsewhere' 'history = 1h' &>"$WORK/warning"
+check "another directory is no error" test $? = 0
+check "but causes a warning" grep -F "stays $WORK/other #disk" "$WORK/warning"
 gives "the settings beside another directory are written" 1h values_of history
 check "but that directory is not" diff <(grep data "$conf") <(grep data "$WORK/original")
 check "the checked copy is gone" test ! -e "$conf.candidate"

@@ -33,7 +33,7 @@ epoch_of() { cat "$WORK/zoo-$1/data/version-2/currentEpoch"; }
 has_new_epoch() { (($(epoch_of "$1") > given_epoch)); }
 
 configure_hosts 3 initLimit=150
-PACTD_OPTIONS+=(--silence 60000)
+PACTD_OPTIONS+=(--silence 10000)
 for i in 1 2 3; do write_zookeeper $i; done
 switch_hosts from 1 2 3
 eventually ctl set /app stored || fail "pactd does not serve"
