@@ -37,8 +37,7 @@ while True:
     print(flush=True)' "$a/web/touched" >touches &
 toucher=$!
 eventually test -s touches
-sync "$b"
-on 1 service-discovery @/web first-list 2>/dev/null &
+on 0 service-discovery @/web first-list 2>/dev/null &
 eventually test -s first-list
 check "the first list has that entry" grep -q '# touched' first-list
 kill $! $toucher
