@@ -143,16 +143,21 @@ wait "${replacing[@]}"
 echo "# a file that another host gives to somebody else"
 # Who has seen that it is no longer his must not change it, whatever the kernel still has of it.
 mkdir -m 1777 "$A/given" && sync "$B"
-check "chmod and utime by its previous owner" python3 -c 'import os, sys
+check "chmod and utime by its previous owner" python3 -c 'import ctypes, os, sys
 a, b = sys.argv[1:]
-def previous(path, change):
+statx, result = ctypes.CDLL(None).statx, ctypes.create_string_buffer(256)
+def asked_owner(path): # The kernel shows a reply that an invalidation has overtaken, but keeps its old owner.
+    cwd, force_sync, uid = -100, 0x2000, 8
+    assert statx(cwd, path.encode(), force_sync, uid, result) == 0
+    return result.raw[20:24]
+def previous(path, look, change):
     looks, has_looked = os.pipe()
     child = os.fork()
     if child == 0:
         os.setgroups([]); os.setgid(1001); os.setuid(1001)
-        before = os.getxattr(path, "user.pact.aversion")
+        before = look(path)
         os.write(has_looked, b"!")
-        while os.getxattr(path, "user.pact.aversion") == before: pass
+        while look(path) == before: pass
         try: change(path)
         except PermissionError: os._exit(0)
         os._exit(1)
@@ -160,13 +165,14 @@ def previous(path, change):
     os.close(looks); os.close(has_looked)
     return child
 changes = [lambda path: os.chmod(path, 0o666), lambda path: os.utime(path, (1, 1))]
+ways = [lambda path: os.getxattr(path, "user.pact.aversion"), asked_owner]
 for i in range(60):
     here, there = "%s/%d" % (a, i), "%s/%d" % (b, i)
     open(here, "w").write("x")
     os.chown(here, 1001, 1001)
     watch = os.open(b, os.O_RDONLY); os.fsync(watch); os.close(watch)
     os.stat(there)
-    child = previous(there, changes[i % 2])
+    child = previous(there, ways[i // 2 % 2], changes[i % 2])
     os.chown(here, 1002, 1002)
     assert os.waitpid(child, 0)[1] == 0, "change %d of file %d is done" % (i % 2, i)' "$A/given" "$B/given"
 
