@@ -228,6 +228,21 @@ static void a_file_is_watched_by_each_of_its_names(void **state)
     world_free(&world);
 }
 
+static void a_write_is_told_at_a_name_that_the_same_multi_moves(void **state)
+{
+    (void)state;
+    struct world world = world_new();
+    struct watcher one = {.owner = "1"};
+    struct request ops[] = {write_to("/file"), rename_to("/other", "/moved", RENAME_PLAIN), delete_at("/moved")};
+    must(&world, make("/file", KIND_FILE));
+    must(&world, (struct request){.kind = OP_LINK, .link = {.of = at("/file"), .at = at("/other")}});
+    watch(&world, &one, "/other", WATCH_PERSISTENT);
+    watch(&world, &one, "/moved", WATCH_PERSISTENT);
+    must(&world, (struct request){.kind = OP_MULTI, .multi = {ops, sizeof ops / sizeof *ops}});
+    assert_string_equal(heard(&world), "changed /other 1\ndeleted /other 1\ncreated /moved 1\ndeleted /moved 1\n");
+    world_free(&world);
+}
+
 /* Events escape such names as getChildren does, because the raw bytes would crash a client. */
 static void names_that_are_no_text_are_shown_with_percents(void **state)
 {
@@ -511,6 +526,7 @@ int main(void)
         cmocka_unit_test(a_moved_directory_fires_the_watches_below),
         cmocka_unit_test(a_change_of_kind_is_not_told),
         cmocka_unit_test(a_file_is_watched_by_each_of_its_names),
+        cmocka_unit_test(a_write_is_told_at_a_name_that_the_same_multi_moves),
         cmocka_unit_test(names_that_are_no_text_are_shown_with_percents),
         cmocka_unit_test(a_path_that_keeps_its_file_is_not_told),
         cmocka_unit_test(each_path_that_is_different_is_told),

@@ -234,6 +234,37 @@ bool entry_history_next_child(const struct entry_history *history, struct histor
     return false;
 }
 
+/* --- the names of one znode --- */
+
+struct history_links entry_history_links(const struct entry_history *history, size_t moment, uint64_t id)
+{
+    const struct history_move *departure = history->count == 0 ? NULL : next_departure(history, moment, id);
+    const size_t move = departure != NULL ? (size_t)(departure - history->by_id) : history->count;
+    return (struct history_links){moment, id, move, state_node(history->state, id)};
+}
+
+/* A name that has moved since the moment counts only at its first departure. */
+bool entry_history_next_link(const struct entry_history *history, struct history_links *links, uint64_t *parent,
+                             struct bytes *name)
+{
+    const struct history_move *move = links->move < history->count ? &history->by_id[links->move] : NULL;
+    if (move != NULL && move->id == links->id && !move->arrives) {
+        const struct history_move *first = next_at_place(history, links->moment, move->parent, move->name);
+        *parent = first != NULL && first->change == move->change ? move->parent : 0;
+        *name = bytes_of_text(move->name);
+        links->move++;
+        return true;
+    }
+    if (links->link == NULL)
+        return false;
+    *parent = node_parent_id(links->link);
+    *name = node_name(links->link);
+    if (*parent != 0 && history->count > 0 && next_at_place(history, links->moment, *parent, name->at) != NULL)
+        *parent = 0;
+    links->link = node_next_name(links->link);
+    return true;
+}
+
 const struct change *entry_history_deletion(const struct entry_history *history, uint64_t id)
 {
     if (history->count == 0)

@@ -44,6 +44,17 @@ struct history_children {
 struct history_children entry_history_children(const struct entry_history *history, size_t moment, uint64_t parent);
 bool entry_history_next_child(const struct entry_history *history, struct history_children *children, uint64_t *id,
                               struct bytes *name);
+/* Lists the hard links of a znode in the same way. Each call looks at one name, and sets *parent to 0 if the znode did
+ * not have that name at that moment. */
+struct history_links {
+    size_t moment;
+    uint64_t id;
+    size_t move;             /* the next index in `by_id` */
+    const struct node *link; /* the next name in the current tree */
+};
+struct history_links entry_history_links(const struct entry_history *history, size_t moment, uint64_t id);
+bool entry_history_next_link(const struct entry_history *history, struct history_links *links, uint64_t *parent,
+                             struct bytes *name);
 /* Returns the change of this entry that deleted a znode which no longer exists, or NULL if there is none. */
 const struct change *entry_history_deletion(const struct entry_history *history, uint64_t id);
 

@@ -35,10 +35,10 @@ struct task {
     struct task *next;
     enum task_kind kind;
     enum zk_event_type type; /* for TASK_EVENT */
-    /* For TASK_EVENT, after.id is the znode. For TASK_NAMES, before.moment is the index of the change. */
+    /* For TASK_EVENT, after.id is the znode. */
     struct view before, after;
     struct history_children children; /* for TASK_OLD and TASK_NEW */
-    const struct node *name;          /* for TASK_NAMES: the next name */
+    struct history_links links;       /* for TASK_NAMES; the moment is the index of the change */
     size_t len;
     char path[]; /* as in struct path, NUL-terminated */
 };
@@ -325,26 +325,25 @@ static void fire_name(struct firing *firing, size_t at, enum zk_event_type type)
 /* All hard links of a file share its data, so the watchers of the other names are notified too. */
 static void fire_other_names(struct firing *firing, size_t at)
 {
-    const struct node *name = state_node(firing->state, firing->changes->list[at].id);
-    if (name != NULL)
-        add_task(firing, TASK_NAMES, NULL, (struct view){0, at}, (struct view){0, 0})->name = name;
+    add_task(firing, TASK_NAMES, NULL, (struct view){0, 0}, (struct view){0, 0})->links =
+        entry_history_links(&firing->history, at, firing->changes->list[at].id);
 }
 
 /* Returns false after the last name. */
 static bool next_name(struct firing *firing, struct task *task)
 {
-    const size_t at = task->before.moment;
+    const size_t at = task->links.moment;
     const struct change *change = &firing->changes->list[at];
-    const struct node *name = task->name;
-    const uint64_t parent = node_parent_id(name);
     struct path path;
-    if (parent != 0 && node_name_id(name) != change->name_id &&
-        entry_history_child(&firing->history, at, parent, node_name(name)) == change->id &&
-        entry_history_path(&firing->history, at, parent, path.text, &path.len) &&
-        path_push(firing, &path, change->id, node_name(name)))
+    struct bytes name;
+    uint64_t parent;
+    if (!entry_history_next_link(&firing->history, &task->links, &parent, &name))
+        return false;
+    const bool is_other = parent != change->parent || !bytes_are(name, change->name);
+    if (parent != 0 && is_other && entry_history_path(&firing->history, at, parent, path.text, &path.len) &&
+        path_push(firing, &path, change->id, name))
         tell(firing, &path, ZK_EVENT_DATA_CHANGED, change->id);
-    task->name = node_next_name(name);
-    return task->name != NULL;
+    return true;
 }
 
 /* Returns whether this is a file's first write. Clients get only the creation event for it. */
