@@ -6,7 +6,7 @@
 
 enum {
     POLL_MS = 20,
-    ELECTION_MS = 3000, /* A server that runs before a majority does takes part in the election, and needs no help. */
+    ELECTION_MS = 3000, /* A server without a leader by then will take part in the election, and needs no help. */
     RESTART_MS = 2000,  /* By default, systemd refuses more than five starts in ten seconds. */
     PATIENCE_GAPS = 10,
 };
