@@ -66,15 +66,19 @@ static void write_session(struct snapshot_cursor *cursor, const struct session *
                          &(struct payload){.head = {head, draft_record(session, head)}, .data = session->draft->data});
 }
 
-static void write_globals(struct snapshot_cursor *cursor)
+/* The version is a part of the digest. A shallow copy of the state gives both for another version. */
+static void write_globals(struct snapshot_cursor *cursor, uint32_t version)
 {
+    struct state shown = *cursor->state;
+    shown.version = version;
+    cursor->digest = state_digest(&shown);
     uint8_t head[SNAPSHOT_MAGIC_BYTES + sizeof(uint32_t)], globals[RECORD_HEAD_MAX_BYTES];
     struct writer out = {head};
     put_bytes(&out, SNAPSHOT_MAGIC, SNAPSHOT_MAGIC_BYTES);
     put_u32(&out, SNAPSHOT_FORMAT);
     record_queue_add(
         &cursor->queue, RECORD_GLOBALS,
-        &(struct payload){.head = {head, sizeof head}, .first = {globals, record_globals(cursor->state, globals)}});
+        &(struct payload){.head = {head, sizeof head}, .first = {globals, record_globals(&shown, globals)}});
 }
 
 static void write_time_base(struct snapshot_cursor *cursor)
@@ -263,12 +267,8 @@ size_t snapshot_read(struct snapshot_cursor *cursor, void *to, size_t cap)
     return done;
 }
 
-struct snapshot_cursor *snapshot_begin(struct state *state)
-{
-    return snapshot_begin_from(state, NULL, NULL);
-}
-
-struct snapshot_cursor *snapshot_begin_from(struct state *state, const struct node *(*next)(void *arg), void *arg)
+static struct snapshot_cursor *open_cursor(struct state *state, uint32_t version, const struct node *(*next)(void *arg),
+                                           void *arg)
 {
     size_t slot = 0;
     while (slot < LIMIT_SNAPSHOT_CURSORS && state->cursors[slot] != NULL)
@@ -281,17 +281,39 @@ struct snapshot_cursor *snapshot_begin_from(struct state *state, const struct no
     cursor->next_node = next;
     cursor->next_arg = arg;
     cursor->nodes = next == NULL ? state_nodes(state) : 0;
-    cursor->digest = state_digest(state);
     cursor->next_session = session_first(state);
     record_queue_init(&cursor->queue);
     state->cursors[slot] = cursor;
-    write_globals(cursor);
+    write_globals(cursor, version);
     write_time_base(cursor);
     write_zk_origin(cursor);
     write_members(cursor);
     write_principals(cursor);
     write_limits(cursor);
     return cursor;
+}
+
+struct snapshot_cursor *snapshot_begin(struct state *state)
+{
+    return open_cursor(state, state->version, NULL, NULL);
+}
+
+struct snapshot_cursor *snapshot_begin_from(struct state *state, const struct node *(*next)(void *arg), void *arg)
+{
+    return open_cursor(state, state->version, next, arg);
+}
+
+/* The origin is the only record that its state version has added. */
+uint32_t snapshot_oldest_version(const struct state *state)
+{
+    return state->version == STATE_VERSION_ZK_ORIGIN && state->zk_origin.zxid == 0 ? state->version - 1
+                                                                                   : state->version;
+}
+
+struct snapshot_cursor *snapshot_begin_for(struct state *state, uint32_t version_max)
+{
+    return open_cursor(state, version_max < state->version ? snapshot_oldest_version(state) : state->version, NULL,
+                       NULL);
 }
 
 uint64_t snapshot_zxid(const struct snapshot_cursor *cursor)

@@ -56,10 +56,23 @@ void attachment_wake_all(struct replica *replica)
         attachment_wake(replica, replica->mounts.idle);
 }
 
+/* Only client_fetch asks in this way. Since state version 16, each client that applies entries sets knows_withheld. */
+bool attach_only_copies(const struct message_attach *attach)
+{
+    return attach->state_version_max >= STATE_VERSION_SEEN_READERS && !attach->knows_withheld && attach->observer &&
+           !attach->view && attach->applied == 0;
+}
+
+bool attach_can_read(const struct message_attach *attach, const struct state *state)
+{
+    const uint32_t needed = attach_only_copies(attach) ? snapshot_oldest_version(state) : state_version(state);
+    return attach->state_version_max >= needed;
+}
+
 bool attachment_applies_only(const struct attachment *attachment, uint32_t version)
 {
     bool follows = attachment->state != FRESH && attachment->state != CLOSING && !attachment->asked.view;
-    return follows && attachment->asked.state_version_max < version;
+    return follows && !attach_only_copies(&attachment->asked) && attachment->asked.state_version_max < version;
 }
 
 size_t attach_count(const struct replica *replica)

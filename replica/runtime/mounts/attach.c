@@ -155,8 +155,8 @@ static bool has_seen_later(const struct replica *replica, const struct message_a
 static bool check_attach(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
 {
     static const uint8_t none[CLUSTER_ID_BYTES];
-    if (!attach->view && (attach->state_version_min > replica->state_version_max ||
-                          attach->state_version_max < state_version(replica->state))) {
+    if (!attach->view &&
+        (attach->state_version_min > replica->state_version_max || !attach_can_read(attach, replica->state))) {
         attachment_refuse(replica, attachment, ERR_BAD_FORMAT,
                           "the client and the replica have no state version in common");
         return false;

@@ -53,6 +53,12 @@ static void sink_entries(struct replica *replica, void *to, const struct batch *
     peer_send(attachment->peer, cache->message.at, cache->message.len, clock_ms());
 }
 
+static uint32_t sink_version_max(void *to)
+{
+    const struct attachment *attachment = to;
+    return attach_only_copies(&attachment->asked) ? attachment->asked.state_version_max : STATE_VERSION;
+}
+
 static const struct stream_sink mount_sink = {
     .open = sink_open,
     .queued = sink_queued,
@@ -61,6 +67,7 @@ static const struct stream_sink mount_sink = {
     .snapshot_chunk = sink_snapshot_chunk,
     .snapshot_end = sink_snapshot_end,
     .entries = sink_entries,
+    .version_max = sink_version_max,
 };
 
 bool attach_stream(struct replica *replica, struct attachment *attachment)
