@@ -147,6 +147,8 @@ static void say_session(struct mount *mount, struct text *text)
     say_holders(mount, text);
     say_events(mount, text);
     say(text, "release %s\n", PACT_VERSION);
+    if (info.state == CLIENT_EXPIRED && client_outage(mount->client) == OUTAGE_FINAL)
+        say(text, "rejected 1\n");
     const struct kernel_lacks lacks = kernel_lacks(mount);
     if (*lacks.names)
         say(text, "kernel_lacks%s\n", lacks.names);

@@ -11,6 +11,7 @@
 #include "fs/job/runner.h"
 #include "fs/recipes/base/files.h"
 #include "fs/recipes/base/mounted.h"
+#include "fs/recipes/base/own_session.h"
 #include "proto/os/clock.h"
 #include "proto/os/signals.h"
 
@@ -35,12 +36,16 @@ bool outage_wait(const char *directory, int error)
         is_reported = false;
         return false;
     }
+    if (session_is_rejected(directory)) {
+        fail("%s: the replicas refuse this mount; see the mount's log", directory);
+        return false;
+    }
     if (!is_reported)
         fail("%s: no leader answers; waiting", directory);
     is_reported = true;
     do
         pause_ms(OUTAGE_POLL_MS);
-    while (error == ETIMEDOUT && is_outage_errno(mounted_sync(directory)));
+    while (error == ETIMEDOUT && is_outage_errno(mounted_sync(directory)) && !session_is_rejected(directory));
     return true;
 }
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 /* Returns whether a call that has given this errno should be repeated, and pauses if so. After a timeout, the pause
- * lasts until the directory's mount has a leader again. The mount then shows whether the change was made. Only the main
- * thread may call it. */
+ * lasts until the directory's mount has a leader again. The mount then shows whether the change was made. A mount
+ * that the replicas reject is in no outage. Only the main thread may call it. */
 bool outage_wait(const char *directory, int error);
 /* Removes the file or directory that `status` describes, and waits through outages. Returns 0 or an errno. It is no
  * error if the path names nothing or something else by now. */

@@ -13,8 +13,8 @@ static uint64_t session_of_znode(const char *path)
     return mounted_number(path, "user.pact.ephemeral_owner", &session) == 0 ? session : 0;
 }
 
-/* Only the root of a mount names the session. Returns 0 if that root is out of sight. */
-static uint64_t session_of_mount(const char *directory)
+/* Only the root of a mount names the session. The caller frees the text, which is NULL if that root is out of sight. */
+static char *read_session_file(const char *directory)
 {
     struct file_data text = {0};
     struct pathname at = pathname_resolve(pathname_join(directory, ".pact").text);
@@ -22,9 +22,16 @@ static uint64_t session_of_mount(const char *directory)
         at = pathname_parent(at.text);
     while (file_data_load(&text, pathname_join(at.text, ".pact/session").text, LIMIT_FILE_BYTES) != 0 &&
            mounted_error(at.text) == 0 && strlen(at.text) > 1);
-    const char *line = text.at != NULL ? strstr(text.at, "session ") : NULL;
+    return text.at;
+}
+
+/* Returns 0 if the session is not known. */
+static uint64_t session_of_mount(const char *directory)
+{
+    char *text = read_session_file(directory);
+    const char *line = text != NULL ? strstr(text, "session ") : NULL;
     const uint64_t session = line != NULL ? strtoull(line + strlen("session "), NULL, 0) : 0;
-    free(text.at);
+    free(text);
     return session;
 }
 
@@ -47,4 +54,12 @@ bool session_owns(const char *path)
         return false;
     const uint64_t session = session_of_mount(directory.text);
     return owner == (session != 0 ? session : session_of_probe(directory.text));
+}
+
+bool session_is_rejected(const char *directory)
+{
+    char *text = read_session_file(directory);
+    const bool is_rejected = text != NULL && strstr(text, "\nrejected 1\n") != NULL;
+    free(text);
+    return is_rejected;
 }

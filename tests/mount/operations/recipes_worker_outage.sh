@@ -52,6 +52,7 @@ for outage in stopped frozen; do
         check "a session in doubt ends the job" eventually grep -q 'sh is ended' doubt.said
         check "so does a lost session" eventually grep -q 'sh is ended' lost.said
         for queue in lost lost-after-job; do check "the worker of $queue ends without a replica" ends_with 1 "${workers[$queue]}"; done
+        check "a mount without a replica is not rejected" not grep rejected "$c/.pact/session"
         check "a worker reports the outage once" test "$(grep -c 'no leader answers' stopped-success.said)" = 1
         echo 0 >doubt.go
         start_pactd
@@ -69,4 +70,19 @@ remount "$c" ro
 on 2 work-queue @/lost work cat 2>read-only.said &
 check "a read-only mount is no outage" ends_with 1 $!
 check "  and is named as the cause" grep -q 'Read-only' read-only.said
+
+echo "# the key is revoked"
+for mount in "${mounts[@]}"; do stop_mount "$mount"; done
+stop_pactd
+pactctl keygen "$WORK" >/dev/null
+KEYS=$WORK
+start_pactd --key "$KEYS/replica.key"
+ctl grant --key-out team.key team / rw >/dev/null || fail "the team gets no key"
+KEYS='' start_mount "$c" -o "key=$WORK/team.key,keep=/lost"
+ctl revoke team
+is_read_only() { [[ $(mkdir "$c/new" 2>&1) == *Read-only* ]]; }
+eventually is_read_only || fail "the revoked mount does not become read-only"
+on 2 work-queue @/lost work cat 2>revoked.said &
+check "a revoked key is no outage" ends_with 1 $!
+check "  and the worker names the refusal" grep 'the replicas refuse this mount' revoked.said
 finish
