@@ -12,7 +12,10 @@ check "it is installed" flock "$PACT_BIN" env -C "$WORK" DESTDIR="$stage" sh -ec
 check "not at the prefix itself" test ! -e "$prefix"
 check "the release notes are installed" test -s "$stage$prefix/share/doc/pactfs/RELEASES.md"
 check "the unit names the prefix" grep -q "^ExecStart=$prefix/bin/pactd " "$stage$prefix/lib/systemd/system/pactd.service"
-check "no text names the stage or the sources" not grep -rIlF -e "$stage" -e "$(realpath "$(dirname "$0")/../../..")/" "$stage"
+check "no text names the stage" not grep -rIlF "$stage" "$stage"
+# The sources may be at /src or /app, and the manual has other paths with those names.
+find "$(realpath "$(dirname "$0")/../../..")" -mindepth 1 -maxdepth 1 >"$WORK/sources"
+check "no text names a path in the sources" not grep -rIlwFf "$WORK/sources" "$stage"
 mv "$stage$prefix" "$prefix"
 check_installed "$prefix/bin"
 check "the manual is installed" diff -r -x man "$(dirname "$0")/../../../docs" "$prefix/share/doc/pactfs/docs"
