@@ -3,18 +3,15 @@
 # links. The archives have only the scripts of each release.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/operations/overlay_root.common
+. "$(dirname "$0")/overlay_root.common"
 sources=$(realpath "$(dirname "$0")/../../..")
 cd "$WORK" || exit 1
-mkdir 1.4.0 1.5.0 layers root
+mkdir 1.4.0 1.5.0
 { git -c safe.directory="$sources" -C "$sources" archive ff5f721e .package | tar -xC 1.4.0; } || skip "the history lacks 1.4.0"
 cp -r "$sources/.package" 1.5.0
 
-mount -t tmpfs layers layers || fail "there is no place for the changes"
-trap 'umount -l "$WORK/root" "$WORK/layers"; cleanup' EXIT
-mkdir layers/{files,work}
-mount -t overlay overlay -o lowerdir=/,upperdir=layers/files,workdir=layers/work root || skip "this kernel cannot lay a filesystem over /"
-mount --bind /dev root/dev
-inside() { chroot root "$@"; }
+make_overlay_root
 inside rm -rf /etc/needrestart /run/systemd
 has_links() { [[ $(find root/etc/needrestart -type l | wc -l) == "$1" ]]; }
 

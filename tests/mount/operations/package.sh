@@ -6,18 +6,14 @@
 . "$(dirname "$0")/package.common"
 # shellcheck source=tests/mount/operations/first_look.common
 . "$(dirname "$0")/first_look.common"
+# shellcheck source=tests/mount/operations/overlay_root.common
+. "$(dirname "$0")/overlay_root.common"
 
 check "a package is made" make_package "$WORK"
 package=$(echo "$WORK"/pactfs_*.deb)
 ! installed lintian || check "lintian finds no error" lintian --fail-on error "$package"
 
-mkdir "$WORK/upper" "$WORK/work" "$WORK/root"
-check "a place for what is written" eval 'mount -t tmpfs none "$WORK/upper" && mkdir "$WORK/upper/"{files,work}'
-mount -t overlay overlay -o "lowerdir=/,upperdir=$WORK/upper/files,workdir=$WORK/upper/work" "$WORK/root" ||
-    skip "this kernel cannot lay a filesystem over /"
-trap 'umount -l "$WORK/root/proc" "$WORK/root/dev" "$WORK/root" "$WORK/upper" 2>/dev/null; cleanup' EXIT
-check "proc and dev" eval 'mount -t proc proc "$WORK/root/proc" && mount --rbind /dev "$WORK/root/dev"'
-inside() { chroot "$WORK/root" "$@"; }
+make_overlay_root
 cp "$package" "$WORK/root/pactfs.deb"
 inside rm -f /var/lib/man-db/auto-update # Otherwise dpkg has every manual page of the machine indexed.
 
