@@ -452,6 +452,10 @@ static bool follow_path(struct watch *watch, struct watch_route *route)
     const uint64_t before = route->id;
     if (watch_route_find(route) != ERR_OK)
         return false;
+    /* The view has its own connection, and may not have reported the deletion yet. If the sync fails, the command may
+     * run twice, which is better than a late run. */
+    if (route->id == 0 && before != 0 && watched_top(watch) != 0)
+        (void)tool_sync(watch->tool);
     const bool is_other = route->id != 0 && route->id != watched_top(watch);
     if (is_other && attach_watch(watch, route->target) != EXIT_DONE)
         return false;

@@ -140,11 +140,12 @@ int watch_route_find(struct watch_route *route)
         if (code != ERR_OK && !is_of_path(code))
             return code;
         const uint64_t awaited = code == ERR_OK ? 0 : walk.id;
-        route->id = code == ERR_OK ? walk.id : 0;
-        route->zxid = state_zxid(client_lock(route->tool.client));
-        client_unlock(route->tool.client);
-        if (!is_first && !walk.is_new && awaited == route->awaited)
+        if (!is_first && !walk.is_new && awaited == route->awaited) {
+            route->id = code == ERR_OK ? walk.id : 0;
+            route->zxid = state_zxid(client_lock(route->tool.client));
+            client_unlock(route->tool.client);
             return ERR_OK;
+        }
         pthread_mutex_lock(&route->mutex);
         route->count = walk.steps;
         route->awaited = awaited;

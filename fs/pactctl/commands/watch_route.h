@@ -25,7 +25,7 @@ struct watch_route {
 };
 
 int watch_route_open(struct watch_route *route); /* Returns an exit code. watch_route_close must follow in any case. */
-/* Returns ERR_OK, or an error that is not about the path. */
+/* Returns ERR_OK, or an error that is not about the path. An error leaves `id` and `zxid` unchanged. */
 int watch_route_find(struct watch_route *route);
 void watch_route_close(struct watch_route *route);
 

@@ -372,11 +372,19 @@ struct awaited {
     int code;
 };
 
-static void on_subscribed(void *arg, const struct result *result)
+static void on_awaited(void *arg, const struct result *result)
 {
     struct awaited *awaited = arg;
     awaited->code = result->code;
     sem_post(&awaited->here);
+}
+
+static int await_code(struct awaited *awaited)
+{
+    while (sem_wait(&awaited->here) != 0)
+        continue; /* A signal has interrupted the wait. */
+    sem_destroy(&awaited->here);
+    return awaited->code;
 }
 
 int tool_subscribe(struct tool *tool, enum subscription_kind kind, uint64_t id)
@@ -388,9 +396,14 @@ int tool_subscribe(struct tool *tool, enum subscription_kind kind, uint64_t id)
     if (!is_view)
         return ERR_OK;
     sem_init(&awaited.here, 0, 0);
-    client_subscribe(client, kind, id, on_subscribed, &awaited);
-    while (sem_wait(&awaited.here) != 0)
-        continue; /* A signal has interrupted the wait. */
-    sem_destroy(&awaited.here);
-    return awaited.code;
+    client_subscribe(client, kind, id, on_awaited, &awaited);
+    return await_code(&awaited);
+}
+
+int tool_sync(struct tool *tool)
+{
+    struct awaited awaited = {.code = ERR_OK};
+    sem_init(&awaited.here, 0, 0);
+    client_sync(tool->client, on_awaited, &awaited);
+    return await_code(&awaited);
 }

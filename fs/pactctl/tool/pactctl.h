@@ -55,6 +55,9 @@ void tool_close(struct tool *tool);
 struct moment;
 /* Subscribes and waits. Returns ERR_OK or an error code. */
 int tool_subscribe(struct tool *tool, enum subscription_kind kind, uint64_t id);
+/* Waits until the client has reported each change that was committed before the call. Returns ERR_OK or an error of
+ * client_sync. */
+int tool_sync(struct tool *tool);
 
 /* Fails with a message if the ensemble has not reached this state version. Returns an exit code. */
 int need_version(const struct state *state, uint32_t version);

@@ -89,6 +89,32 @@ logs_now "the last change has its run" "deleted /app/7"
 check "  and it is said" grep -qx 'pactctl: /app/7 is gone' "$WORK/watching"
 exits 2 "watch takes -r, a path, and a command behind --" ctl watch /app true
 exits 2 "watch takes -r, a path, and a command behind --" ctl watch /app --
+
+# A watch follows the path over its first connection, and the znode over its second. Either can be the late one.
+for delays in 0,200 200,0; do
+    echo "# connections with delays of $delays ms"
+    python3 "$(dirname "$0")/../support/slow_link.py" "$PORT" 1000000000 $delays >"$WORK/port-$delays" &
+    link=$!
+    eventually test -s "$WORK/port-$delays" || fail "the slow link does not start"
+    ctl create /late >/dev/null
+    # shellcheck disable=SC2016  # for the command's shell
+    SERVERS=127.0.0.1:$(<"$WORK/port-$delays") begin /late -- sh -c 'echo "$PACTFS_CHANGES $PACTFS_EVENT"'
+    ctl rm /late
+    ends 1 "$PID"
+    gives "a deletion is one change, and has one run" "1 deleted" cat "$WORK/log"
+    : >"$WORK/log"
+    kill $link
+done
+
+echo "# a path that leads nowhere, although its znode stays"
+ln -s other "$WORK/mnt/current"
+begin /current -- sh -c "$tell"
+rm "$WORK/mnt/current"
+logs_now "the removal of a symlink has its run" "deleted /current"
+ln -s other "$WORK/mnt/current"
+logs_now "  and so has its return" "changed /current"
+kill "$PID"
+ends 0 "$PID"
 stop_mount "$WORK/mnt"
 stop_pactd
 finish
