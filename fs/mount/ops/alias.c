@@ -7,6 +7,7 @@
 #include "fs/mount/cache/inode_dentry.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/os/clock.h"
 
@@ -39,14 +40,21 @@ static bool may_be_between_lookups(struct mount *mount, uint64_t parent, const c
                : inodes_found_moved(mount->inodes, stat->id, moved ? stat->change_zxid : 0) > announced;
 }
 
-/* The kernel cannot give a directory another parent during a rename, and fails that lookup itself. Without ghosts, only
- * time ends the doubt. */
-static enum alias_need judge_hidden(struct mount *mount, uint64_t parent, const char *name,
-                                    const struct node_stat *stat)
+/* Callers in other pid namespaces share one thread number, and can end each other's expectation. But the name of a call
+ * that got ESTALE also stays uncached for a while. */
+static bool may_repeat_call(fuse_req_t req, uint64_t id)
 {
+    return retry_peek(req, 0) != RETRY_NONE || clock_ms() < inodes_barred_ms(mount_of(req)->inodes, id, BAR_NAME);
+}
+
+/* The kernel cannot give a directory another parent during a rename, and fails that lookup with ESTALE. That makes an
+ * alias needless, unless the kernel has already repeated the call. Without ghosts, only time ends the doubt. */
+static enum alias_need judge_hidden(fuse_req_t req, uint64_t parent, const char *name, const struct node_stat *stat)
+{
+    struct mount *mount = mount_of(req);
     const struct vacated_name vacated = inodes_vacated(mount->inodes, stat->id, parent);
-    if (vacated.zxid <= announced_zxid(mount) ||
-        (stat->kind == KIND_DIRECTORY && moved_from(mount, parent, name, stat->id) != parent))
+    const bool changes_parent = stat->kind == KIND_DIRECTORY && moved_from(mount, parent, name, stat->id) != parent;
+    if (vacated.zxid <= announced_zxid(mount) || (changes_parent && !may_repeat_call(req, stat->id)))
         return ALIAS_NEEDLESS;
     if (ghosts_work(atomic_load(&mount->ghosts)))
         return ALIAS_DOUBTFUL;
@@ -60,7 +68,7 @@ enum alias_need alias_judge(fuse_req_t req, uint64_t parent, const char *name, c
         return ALIAS_NEEDLESS;
     const enum answer renames = inquire_renames(fuse_req_ctx(req)->pid);
     if (renames == ANSWER_UNKNOWN)
-        return judge_hidden(mount, parent, name, stat);
+        return judge_hidden(req, parent, name, stat);
     return renames == ANSWER_YES ? ALIAS_NEEDED : ALIAS_NEEDLESS;
 }
 

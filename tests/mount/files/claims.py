@@ -52,23 +52,31 @@ def race():
     assert not [name for name in os.listdir(f'{A}/queue') if name.isdigit()]
 
 
-def cross():
-    """Two hosts rename different files to one name. The kernel has cached B's source, so B's call is repeated."""
+def race_repeated(make, sources, expected):
+    """Each host renames its source to the same name. The kernel has cached B's source, so B's call is repeated."""
     workers, dice = (Process(), Process()), random.Random(os.environ['PACT_SEED'])
     for job in range(COUNT):
         os.mkdir(f'{A}/queue/{job}')
-        for name in 'ab':
-            os.mknod(f'{A}/queue/{job}/{name}')
+        for name in set(sources):
+            make(f'{A}/queue/{job}/{name}')
     calls.catch_up(B)
     lag_s = 0
     for job in range(COUNT):
-        for name in 'ab':
+        for name in sources:
             os.stat(f'{B}/queue/{job}/{name}')
         began = time.monotonic()
-        workers[0].begin(claim, A, f'queue/{job}/a', f'claimed/{job}', 0)
-        workers[1].begin(claim, B, f'queue/{job}/b', f'claimed/{job}', dice.uniform(0, lag_s))
+        workers[0].begin(claim, A, f'queue/{job}/{sources[0]}', f'claimed/{job}', 0)
+        workers[1].begin(claim, B, f'queue/{job}/{sources[1]}', f'claimed/{job}', dice.uniform(0, lag_s))
         first, lag_s = workers[0].result(), time.monotonic() - began
-        assert (results := (first, workers[1].result())) == ('won', 'won'), (job, results)
+        assert (results := sorted((first, workers[1].result()))) == expected, (job, results)
+
+
+def cross():
+    race_repeated(os.mknod, ('a', 'b'), ['won', 'won'])
+
+
+def claim_cached():
+    race_repeated(os.mkdir, ('a', 'a'), ['ENOENT', 'won'])
 
 
 def await_removal(events, job):
@@ -141,6 +149,7 @@ for directory in 'queue', 'claimed':
     os.makedirs(f'{A}/{directory}')
 calls.catch_up(sys.argv[3])
 try:
-    {'crossing': cross, 'watched': replace_watched, 'moved': watch_moved, 'opened': open_moved}.get(KIND, race)()
+    cases = {'crossing': cross, 'cached': claim_cached, 'watched': replace_watched, 'moved': watch_moved, 'opened': open_moved}
+    cases.get(KIND, race)()
 finally:
     Process.kill_all()

@@ -30,7 +30,7 @@ done
 wait $workers || fail "$(<"$WORK/out")"
 check "each of $count jobs has one winner, across $kills kills of the leader" test $kills -gt 0
 
-for kind in directories links one_name; do check "so it is for $kind" claim $kind 300; done
+for kind in directories links one_name cached; do check "so it is for $kind" claim $kind 300; done
 check "a rename just after another host's reaches the file's watcher" claim watched 200
 stop_mount "$a"
 stop_mount "$b"
