@@ -15,6 +15,7 @@ declare -A KNOCKERS=()
 
 # knock NAME [COMMAND]: a process of a group of its own that runs COMMAND (in bash) and then makes and removes a directory again and again
 knock() {
+    : >"$WORK/knocks/$1" # The last line of an earlier process would end the wait before the new group exists.
     setsid bash -c "${2:-:}"'
         exec "$1/owners" knock mkdir "$2/$3"' _ "$PACT_TESTS" "$a" "$1" "$WORK/knocks/grandchild" >>"$WORK/knocks/$1" 2>>"$WORK/errors" &
     KNOCKERS[$1]=$!
@@ -81,6 +82,7 @@ lock_after_the_opener() {
         knock innocent
         [[ ${KNOCKERS[innocent]} != "$opener" ]] || break
         kill -9 -- "-${KNOCKERS[innocent]}"
+        wait "${KNOCKERS[innocent]}" 2>/dev/null
     done
     [[ ${KNOCKERS[innocent]} == "$opener" ]] || fail "nobody gets the number $opener"
     echo lock >"$WORK/lock-now"
