@@ -12,7 +12,6 @@
 #include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
-#include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/owner.h"
@@ -51,7 +50,6 @@ struct holders {
     size_t limit; /* of those noted */
     pthread_t thread;
     bool running;
-    bool inherits; /* A previous worker left owners. Once INIT has come, the handover says so of this one, too. */
     _Atomic bool stopping;
     int epoll, wake;
     struct mutex lock; /* of what is below */
@@ -424,8 +422,6 @@ static void *watch(void *arg)
     struct epoll_event events[DEATHS];
     eventfd_t woken;
     pthread_setname_np(pthread_self(), "pact-holders");
-    if (holders->inherits)
-        owners_restore(holders->mount);
     while (!atomic_load(&holders->stopping)) {
         int wait_ms = owners_retry(holders->mount) ? OWNER_RETRY_MS : fence_sweep(holders->mount) ? SWEEP_MS : -1;
         int deaths = epoll_wait(holders->epoll, events, DEATHS, wait_ms);
@@ -461,7 +457,6 @@ struct holders *holders_new(struct mount *mount, size_t limit)
 
 int holders_start(struct holders *holders)
 {
-    holders->inherits = handover_left(holders->mount->handover);
     holders->running = !pthread_create(&holders->thread, NULL, watch, holders);
     return holders->running ? ERR_OK : ERR_TOO_MANY;
 }

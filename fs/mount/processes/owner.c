@@ -527,7 +527,7 @@ static void restore_owned(struct mount *mount, struct handover_owned *left)
     mutex_unlock(&owners->lock);
     if (needless)
         holders_drop(mount, holder, holding_of(stays), owning.claim);
-    else if (!holder)
+    else if (!holders_alive(mount, key)) /* The holders' thread may have seen the death before the node was added. */
         owners_on_process_death(mount, key);
 }
 

@@ -52,6 +52,9 @@ void owner_expect(struct mount *mount, struct owning *owning, uint64_t tag);
 /* Settles the transactions that the previous worker had sent. Their text is lost, so no resent call can do that. Call
  * it after resume_calls, before any call is served. */
 void owners_resume(struct mount *mount);
+/* Restores the owners and creators that the previous worker had noted, and removes the nodes of owners that have died
+ * since. Call it once the mount knows its session and the fence is restored, before any call is served. */
+void owners_restore(struct mount *mount);
 /* Returns whether an existing node has the lifetime and the owner that owner_find has noted. */
 bool owner_has(struct mount *mount, const struct owning *owning, const struct node_stat *stat);
 /* Applies the request's result. It runs in the client thread, or in the handler's if the request was refused at once.
@@ -75,10 +78,6 @@ pid_t owners_unrecorded(struct mount *mount);
 void owners_lose(struct mount *mount); /* forgets all nodes: they went with the session */
 
 /* --- from the holders' thread --- */
-
-/* Restores the owners and creators that the previous worker had noted, and removes the nodes of owners that have died
- * since. The thread calls it first. */
-void owners_restore(struct mount *mount);
 
 /* Removes the nodes that a dead holder owned. */
 void owners_on_process_death(struct mount *mount, uint64_t key);

@@ -305,8 +305,18 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     return code;
 }
 
+/* The tree and the client can each be the first to show the end of a session. */
+static bool has_session(struct mount *mount, uint64_t session)
+{
+    struct session_info info;
+    const bool is_in_tree = state_session(client_lock(mount->client), session, &info);
+    client_unlock(mount->client);
+    return is_in_tree && session == atomic_load(&mount->own_session);
+}
+
 /* Takes over what the previous worker left under `session`. If that session was lost meanwhile, its holders are fenced,
- * as that worker would have done. */
+ * as that worker would have done. The session is checked again at the end, because the client thread fences only the
+ * holders that are already restored. */
 static void take_over(struct mount *mount, uint64_t session, struct checkpoint *checkpoint)
 {
     bool lives = session && session == atomic_load(&mount->own_session);
@@ -320,9 +330,10 @@ static void take_over(struct mount *mount, uint64_t session, struct checkpoint *
     if (lives) {
         fence_restore(mount);
         locks_restore(mount->locks);
-    } else {
-        fence_previous(mount);
     }
+    owners_restore(mount);
+    if (!lives || !has_session(mount, session))
+        fence_previous(mount);
 }
 
 /* The record keeps its former names until this worker serves, because the predecessor may have to go on. */

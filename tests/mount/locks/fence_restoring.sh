@@ -1,0 +1,53 @@
+#!/bin/bash
+# A session ends while a new worker is still restoring what the killed worker has left. All holders are fenced, also those
+# that the new worker had not yet noted.
+# shellcheck source=tests/mount/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
+needs resent_calls || skip
+
+a=$WORK/a
+says() { [[ $(tail -n 1 "$WORK/$1") == "$2" ]]; }
+
+# lose_while_restoring KIND COMMAND: three processes run COMMAND with a name in the mount, and then keep changing the mount.
+lose_while_restoring() {
+    local name holders=() session tracer
+    start_mount "$a"
+    for name in "$1"-{1..3}; do
+        : >"$WORK/$name"
+        (cd "$a" && exec setsid bash -c "$2 && exec \"\$0\" knock mkdir \"\$1.work\"" "$PACT_TESTS/owners" "$name") >>"$WORK/$name" &
+        holders+=($!)
+        eventually says "$name" OK || fail "$name holds nothing"
+    done
+    value_of "$a/.pact/session" session || fail "the mount names no session"
+    session=$VALUE
+
+    # The new worker hangs at its first look at a holder, until the tracer ends.
+    : >"$WORK/strace"
+    strace -f -o "$WORK/calls" -P "/proc/${holders[0]}/status" -P "/proc/${holders[1]}/status" -P "/proc/${holders[2]}/status" \
+        -e trace=openat -e inject=openat:delay_enter=120s -p "$(mount_pid "$a")" 2>"$WORK/strace" &
+    tracer=$!
+    started "$WORK/strace" $tracer attached strace
+    kill -STOP "${holders[@]}"
+    kill -9 "$(worker_of "$(mount_pid "$a")")"
+    eventually grep -q openat "$WORK/calls" || fail "the new worker looks at no holder"
+    ctl sessions end "$session" >/dev/null || fail "the session does not end"
+    eventually grep -q 'the session was lost' "$a.log" || fail "the new worker does not notice the loss"
+    kill $tracer
+    wait $tracer
+
+    kill -CONT "${holders[@]}"
+    check "a bystander works in the next session" eventually mkdir "$a/after-$1"
+    for name in "$1"-{1..3}; do check "$name is fenced" eventually says "$name" ESTALE; done
+    kill "${holders[@]}"
+    wait "${holders[@]}"
+    stop_mount "$a"
+}
+
+start_pactd
+# shellcheck disable=SC2016  # The holder's shell expands the commands.
+{
+    lose_while_restoring owner 'mkdir "{owner=$$}$1"'
+    ! needs process_identities || lose_while_restoring locker 'exec 9>>"$1" && flock 9'
+}
+stop_pactd
+finish
