@@ -297,6 +297,19 @@ void handle_lose_lock(struct handle *handle)
     handle_mark(handle, HANDOVER_LOCKED, false);
 }
 
+void handles_lose_locks(struct mount *mount)
+{
+    for (size_t i = 0; i < LIMIT_HANDLES; i++) {
+        const uint64_t fh = atomic_load(&mount->handover->handles[i].fh);
+        struct handle *handle = fh ? handle_lock(mount, fh) : NULL;
+        if (!handle)
+            continue;
+        if (handle_is_marked(handle, HANDOVER_LOCKED))
+            handle_lose_lock(handle);
+        handle_unlock(handle);
+    }
+}
+
 struct handle *handle_inherit(struct mount *mount, struct handover_handle *left, bool session_lives)
 {
     mutex_lock(&mount->handles->lock);

@@ -92,6 +92,8 @@ bool handle_is_marked(const struct handle *handle, enum handover_handle_bit bit)
 void handle_lose_lock(struct handle *handle);
 /* Adds a handle without a file for a record of the previous worker. */
 struct handle *handle_inherit(struct mount *mount, struct handover_handle *left, bool session_lives);
+/* Marks the lock of each inherited handle as lost, because the session has ended since. No call may be served yet. */
+void handles_lose_locks(struct mount *mount);
 /* Recreates the previous worker's handles, once the tree is loaded. Handles that had buffered writes have lost them and
  * answer ESTALE. `reopen` gets the text of a control file (a reference for the caller), or returns false if its
  * directory is gone. */

@@ -44,5 +44,7 @@ struct serving {
 struct client_events told_events(struct serving *serving);
 /* Makes this the mount's current session. */
 void told_session(struct mount *mount, uint64_t session);
+/* Fences all holders, and forgets their nodes and locks. */
+void told_loss(struct mount *mount);
 
 #endif

@@ -332,8 +332,13 @@ static void take_over(struct mount *mount, uint64_t session, struct checkpoint *
         locks_restore(mount->locks);
     }
     owners_restore(mount);
-    if (!lives || !has_session(mount, session))
-        fence_previous(mount);
+    if (lives && has_session(mount, session))
+        return;
+    fence_previous(mount);
+    if (lives) {
+        handles_lose_locks(mount);
+        told_loss(mount);
+    }
 }
 
 /* The record keeps its former names until this worker serves, because the predecessor may have to go on. */

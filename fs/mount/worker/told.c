@@ -196,13 +196,18 @@ static void on_resync(void *arg, const struct state *before)
     changes_free(&changes);
 }
 
+void told_loss(struct mount *mount)
+{
+    holders_lose(mount);
+    owners_lose(mount);
+    locks_expired(mount->locks);
+}
+
 /* Fences the holders before anything else. The next session begins only when all this is done. */
 static void lose_session(struct mount *mount)
 {
     atomic_store(&mount->own_session, 0);
-    holders_lose(mount);
-    owners_lose(mount);
-    locks_expired(mount->locks);
+    told_loss(mount);
     commits_session(mount, 0);
     log_line("the session was lost; a new one is being made");
 }

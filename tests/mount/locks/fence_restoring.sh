@@ -8,6 +8,14 @@ needs resent_calls || skip
 a=$WORK/a
 says() { [[ $(tail -n 1 "$WORK/$1") == "$2" ]]; }
 
+# A bystander borrows the locked descriptor of process PID, so that only the descriptor can be the reason for the error.
+has_lost_lock() { # PID
+    python3 -c 'import ctypes, os, sys
+PIDFD_GETFD = 438
+os.write(ctypes.CDLL(None).syscall(PIDFD_GETFD, os.pidfd_open(int(sys.argv[1])), 9, 0), b"x")' "$1" 2>"$WORK/error"
+    grep 'Stale file handle' "$WORK/error"
+}
+
 # lose_while_restoring KIND COMMAND: three processes run COMMAND with a name in the mount, and then keep changing the mount.
 lose_while_restoring() {
     local name holders=() session tracer
@@ -38,6 +46,8 @@ lose_while_restoring() {
     kill -CONT "${holders[@]}"
     check "a bystander works in the next session" eventually mkdir "$a/after-$1"
     for name in "$1"-{1..3}; do check "$name is fenced" eventually says "$name" ESTALE; done
+    check "nobody counts as a holder" grep -qx 'holders 0' "$a/.pact/session"
+    [[ $1 != locker ]] || check "the descriptor has lost its lock" has_lost_lock "${holders[0]}"
     kill "${holders[@]}"
     wait "${holders[@]}"
     stop_mount "$a"
