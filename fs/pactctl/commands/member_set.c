@@ -47,28 +47,45 @@ static int read_voters(const char *list, struct membership *wanted)
     return code;
 }
 
-static enum removal_turn turn_of(const struct message_status *status, const struct message_member *member)
+/* Returns NULL if the status does not show the member. */
+static const struct message_member *shown_member(const struct message_status *status, uint32_t id)
 {
-    if (member->id == status->leader)
-        return TURN_LEADER;
-    return member_problem(member) != NULL ? TURN_FAILED : TURN_FOLLOWER;
+    for (size_t i = 0; i < status->member_count; i++)
+        if (status->members[i].id == id)
+            return &status->members[i];
+    return NULL;
 }
 
-/* Only the logged list tells an observer that is down from a member that has not joined yet. */
-static struct removals plan_removals(const struct message_status *status, struct membership *logged,
+static enum removal_turn turn_of(const struct message_status *status, uint32_t id)
+{
+    const struct message_member *member = shown_member(status, id);
+    if (id == status->leader)
+        return TURN_LEADER;
+    return member == NULL || member_problem(member) != NULL ? TURN_FAILED : TURN_FOLLOWER;
+}
+
+/* No list is logged until the members change. All founding members vote. */
+static void add_founders(const struct message_status *status, struct membership *present)
+{
+    for (size_t i = 0; i < status->member_count; i++)
+        membership_put(present, &(struct listed){.id = status->members[i].id, .vote = MEMBER_VOTES});
+}
+
+/* A status shows a change of members only after a delay, so the status decides only the order. */
+static struct removals plan_removals(const struct message_status *status, struct membership *present,
                                      struct membership *wanted)
 {
     struct removals removals = {0};
+    if (present->count == 0)
+        add_founders(status, present);
     for (enum removal_turn turn = TURN_FAILED; turn < TURNS; turn++) {
-        for (size_t i = 0; i < status->member_count && i < LIMIT_ENSEMBLE; i++) {
-            const struct message_member *member = &status->members[i];
-            const struct listed *listed = membership_find(logged, member->id);
-            const bool stays =
-                membership_find(wanted, member->id) != NULL || (listed != NULL && listed->vote == MEMBER_OBSERVES);
-            if (stays || turn_of(status, member) != turn)
+        for (size_t i = 0; i < present->count; i++) {
+            const struct listed *member = &present->list[i];
+            const bool stays = membership_find(wanted, member->id) != NULL || member->vote == MEMBER_OBSERVES;
+            if (stays || turn_of(status, member->id) != turn)
                 continue;
             removals.ids[removals.count++] = member->id;
-            removals.has_voter |= !member->without_vote;
+            removals.has_voter |= member->vote == MEMBER_VOTES;
         }
     }
     return removals;
@@ -77,10 +94,10 @@ static struct removals plan_removals(const struct message_status *status, struct
 /* Returns why the replica is no healthy voter, or NULL. */
 static const char *voter_problem(const struct message_status *status, uint32_t id)
 {
-    for (size_t i = 0; i < status->member_count; i++)
-        if (status->members[i].id == id)
-            return status->members[i].without_vote ? "no vote" : member_problem(&status->members[i]);
-    return "not a member";
+    const struct message_member *member = shown_member(status, id);
+    if (member == NULL)
+        return "not a member";
+    return member->without_vote ? "no vote" : member_problem(member);
 }
 
 /* The leader would accept a bare majority, and the next failure would then stop all writes. */

@@ -7,6 +7,17 @@ has_members() { [[ $(ctl --json status | jq -r '[.members[].id] | sort | join(" 
 tolerates() { ctl --json health | jq -e ".failure_tolerance == $1"; }
 first() { cut -d , -f "1-$1" <<<"$ENSEMBLE"; }
 
+# The second command comes before the status shows the members that the first has added.
+grows_and_shrinks() {
+    local three
+    three=$(first 3)
+    for _ in {1..10}; do
+        ctl member set "$ENSEMBLE" && ctl member set "$three" || return
+        ctl_refuses 'member 5' 1 member remove 5 || return
+        eventually has_members '1 2 3' || return
+    done
+}
+
 start_ensemble 3 --silence 1000
 for list in '' 1 1=a 0=a:1:2 256=a:1:2 1=a:0:2 "$ENSEMBLE,"; do
     check "the list '$list' is refused" ctl_refuses 'not a list' 2 member set "$list"
@@ -26,6 +37,7 @@ check "members that do not run are added while a voter is down" ctl member set "
 check "two of those five still commit" ctl create /file one
 check "members that never voted are removed while a voter is down" ctl member set "$(first 3)"
 check "three members remain" eventually has_members '1 2 3'
+check "members are removed just after they were added" grows_and_shrinks
 ctl member set "$ENSEMBLE"
 for id in 4 5; do start_replica $id --silence 1000; done
 check "the new members vote when they run" eventually tolerates 1
