@@ -44,11 +44,17 @@ struct record {
 
     struct mutex lock; /* of what is below */
     int fd;            /* locked with flock(2) as long as this pactfs lives; -1: none */
-    bool begun;
+    bool is_restoring; /* The file stays as the previous worker has left it. */
     struct client_identity session;
     struct line *lines;
     size_t written; /* lines in the file */
 };
+
+/* Returns whether the file shows this process's session and holders. */
+static bool has_own_file(const struct record *record)
+{
+    return record->session.session != 0 && !record->is_restoring;
+}
 
 /* --- the place --- */
 
@@ -269,6 +275,7 @@ struct record *record_continue(const char *servers, const char *mountpoint, cons
     struct record *record = mem_new(sizeof *record);
     record->servers = mem_text(servers);
     record->mountpoint = mem_text(mountpoint);
+    record->is_restoring = nonce != NULL;
     mutex_init(&record->lock, RANK_RECORD);
     find_boot(record);
     find_path(record);
@@ -287,7 +294,7 @@ void record_close(struct record *record, bool clean)
 {
     if (!record)
         return;
-    if (clean && record->begun && record->path[0])
+    if (clean && has_own_file(record) && record->path[0])
         unlink(record->path);
     if (record->fd >= 0)
         close(record->fd);
@@ -358,7 +365,7 @@ static void record_give_up(struct record *record)
 
 static void write_anew(struct record *record)
 {
-    if (!record->path[0])
+    if (!record->path[0] || !has_own_file(record))
         return;
     unlink(record->new_path);
     int fd = open(record->new_path, O_RDWR | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
@@ -378,7 +385,7 @@ static void write_anew(struct record *record)
 
 static void record_append(struct record *record, const char *text, size_t len)
 {
-    if (!record->begun || record->fd < 0)
+    if (!has_own_file(record) || record->fd < 0)
         return;
     if (++record->written > 2 * HASH_COUNT(record->lines) + NEEDLESS_LINES)
         write_anew(record);
@@ -389,11 +396,18 @@ static void record_append(struct record *record, const char *text, size_t len)
 void record_begin(struct record *record, const struct client_identity *session)
 {
     mutex_lock(&record->lock);
-    bool known = record->begun && record->session.session == session->session;
-    record->begun = true;
+    bool known = record->session.session == session->session;
     record->session = *session;
     if (!known)
         write_anew(record);
+    mutex_unlock(&record->lock);
+}
+
+void record_end_restore(struct record *record)
+{
+    mutex_lock(&record->lock);
+    record->is_restoring = false;
+    write_anew(record);
     mutex_unlock(&record->lock);
 }
 
@@ -407,8 +421,7 @@ void record_move(struct record *record, const char *servers, const char *mountpo
         record->servers = mem_text(servers);
         record->mountpoint = mem_text(mountpoint);
         find_path(record);
-        if (record->begun)
-            write_anew(record);
+        write_anew(record);
         unlink(former);
         free(former);
     }

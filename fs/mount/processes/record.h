@@ -42,17 +42,21 @@ bool record_directory(char *path, size_t cap);
  * no directory to write to, it logs that and records nothing. */
 struct record *record_open(const char *servers, const char *mountpoint);
 /* Does the same for a worker that continues the session with this nonce, which may be NULL. A record of that session is
- * taken even if it is locked: a killed worker keeps its lock for as long as cgroup v1 freezes its container. */
+ * taken even if it is locked: a killed worker keeps its lock for as long as cgroup v1 freezes its container.
+ * With a nonce, the file stays unchanged until record_end_restore, because this worker may die before it has noted all
+ * holders. */
 struct record *record_continue(const char *servers, const char *mountpoint, const uint8_t *nonce);
 /* Frees the record. With `clean` it also removes the file, if a session was recorded. */
 void record_close(struct record *record, bool clean);
 
-/* These return the previous pactfs's session (0: none) and holders. The results are borrowed until record_begin. */
+/* These return the previous pactfs's session (0: none) and holders. The results are borrowed until record_close. */
 const struct client_identity *record_previous(const struct record *record);
 size_t record_previous_holders(const struct record *record, const struct record_holder **list);
 
 /* Rewrites the file with this session and the current holders, unless the session is already recorded. */
 void record_begin(struct record *record, const struct client_identity *session);
+/* Rewrites the file. Call it when each holder of the previous worker is noted again or fenced. */
+void record_end_restore(struct record *record);
 /* Files the record under these names from now on. A takeover can change both. */
 void record_move(struct record *record, const char *servers, const char *mountpoint);
 /* Any thread may call these. */

@@ -332,13 +332,23 @@ static void take_over(struct mount *mount, uint64_t session, struct checkpoint *
         locks_restore(mount->locks);
     }
     owners_restore(mount);
-    if (lives && has_session(mount, session))
-        return;
-    fence_previous(mount);
-    if (lives) {
+    if (!lives) {
+        fence_previous(mount);
+    } else if (!has_session(mount, session)) {
+        fence_previous(mount);
         handles_lose_locks(mount);
         told_loss(mount);
     }
+    record_end_restore(mount->record);
+}
+
+/* Returns the session under which the holders got their locks and nodes. A worker that died during its start may have
+ * begun a newer session without fencing those holders. Such a session has sent no request, and is not recorded. */
+static uint64_t find_holders_session(const struct mount *mount)
+{
+    const struct client_handover *client = &mount->handover->client;
+    const uint64_t recorded = record_previous(mount->record)->session;
+    return recorded != 0 && atomic_load(&client->last_number) == 0 ? recorded : atomic_load(&client->session);
 }
 
 /* The record keeps its former names until this worker serves, because the predecessor may have to go on. */
@@ -427,7 +437,7 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     serving->inflow = inflow_new();
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
     bool left = handover_left(options->handover);
-    uint64_t session = atomic_load(&options->handover->client.session);
+    const uint64_t session = find_holders_session(&serving->mount);
     if (code == ERR_OK && atomic_load(&options->handover->has_checkpoint))
         serving->checkpoint = checkpoint_open(options->checkpoint);
     if (code == ERR_OK && options->cache_file)
