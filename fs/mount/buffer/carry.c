@@ -76,6 +76,11 @@ bool written_is_idle(const struct written *written, size_t *parked)
     return !written->to_answer && written_due_ms(written) == UINT64_MAX;
 }
 
+const struct visit *written_first_visit(const struct written *written)
+{
+    return written->visits;
+}
+
 /* --- export and import. One list of fields serves both directions --- */
 
 #define COPY(to, from, field)  ((to)->field = (from)->field)

@@ -17,6 +17,8 @@ void written_resume(struct written *written, uint64_t now_ms);
 /* Returns whether nothing will happen in the paused machine without an input. If so, *parked is the number of calls
  * that wait for a writer. */
 bool written_is_idle(const struct written *written, size_t *parked);
+/* Returns the first of the queued visits, or NULL. */
+const struct visit *written_first_visit(const struct written *written);
 
 struct carried_machine {
     uint64_t now_ms, counter, locked_at;

@@ -74,6 +74,14 @@ static void reply_opened(struct call *call, const struct result *result)
 
 static void finish_visit(struct call *call, const struct result *result);
 
+static void await_rewrite(fuse_req_t req, const struct opening *opening, const struct visit *visit)
+{
+    struct call *call = carry(call_new(req, finish_visit), opening);
+    call->retried = opening->current || opening->repeated;
+    call->awaited = znode_to_open(call->mount, opening->ino);
+    visits_wait(call, opening->ino, visit);
+}
+
 static void open_now(fuse_req_t req, struct opening *opening)
 {
     struct mount *mount = mount_of(req);
@@ -83,7 +91,7 @@ static void open_now(fuse_req_t req, struct opening *opening)
     if (outlasts_error(req, opening, code))
         return;
     if (code == ERR_BUSY)
-        visits_wait(carry(call_new(req, finish_visit), opening), opening->ino, &visit);
+        await_rewrite(req, opening, &visit);
     else if (code != ERR_OK)
         reply_inode_code(req, code);
     else if (mount->writes_through && (fi->flags & O_TRUNC))

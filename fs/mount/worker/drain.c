@@ -14,6 +14,7 @@
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/ops/txn/txn_file.h"
 #include "fs/mount/processes/backups.h"
@@ -61,6 +62,7 @@ static struct checkpoint *begin_checkpoint(struct serving *serving)
 static int export_worker(struct serving *serving, struct checkpoint *checkpoint)
 {
     struct mount *mount = &serving->mount;
+    visits_restore_retries(mount);
     inodes_export(mount, checkpoint);
     handles_export(mount, checkpoint);
     versions_export(mount->versions, checkpoint);

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/buffer/carry.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -72,4 +74,14 @@ void visits_serve(struct mount *mount, bool stopping)
         if (visitor)
             end_visit(visitor, stopping);
     }
+}
+
+void visits_restore_retries(struct mount *mount)
+{
+    for (const struct visit *visit = written_first_visit(files_lock(mount)); visit; visit = visit->next) {
+        const struct call *call = ((const struct visitor *)visit)->call;
+        if (call->retried)
+            retry_found(call->req, call->awaited);
+    }
+    files_unlock(mount);
 }

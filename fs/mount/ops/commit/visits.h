@@ -14,5 +14,8 @@ void visits_wait(struct call *call, fuse_ino_t ino, const struct visit *visit);
 /* Serves the timers of the open files, and then the calls that may go on. The thread of writeback.h calls it. With
  * `stopping`, all calls end. */
 void visits_serve(struct mount *mount, bool stopping);
+/* After a reload, each waiting request is handled from its beginning, but the kernel repeats a call only once. So for
+ * each call with `retried`, this records again that its path has led to `awaited`. Call it before inodes_export. */
+void visits_restore_retries(struct mount *mount);
 
 #endif
