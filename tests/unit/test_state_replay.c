@@ -16,7 +16,7 @@
 #include "tests/support/seed.h"
 #include "tests/support/state_workload.h"
 
-enum { SEEDS = TIMES(6), ENTRIES = 3000 };
+enum { SEEDS = TIMES(6), SPARE_SEEDS = 10, ENTRIES = 3000, SNAPSHOTS = TIMES(50) };
 
 /* A run that went its way once: the entries, and what each gave. */
 struct history {
@@ -262,10 +262,11 @@ static void test_snapshot_at_any_point_plus_the_rest(void **unused)
 {
     (void)unused;
     int taken = 0;
-    FOR_SEEDS (seed, SEEDS)
-        taken += snapshots_of_one_seed(seed * 31);
+    /* Some seeds let few snapshots finish, so further seeds make up the number. */
+    for (uint64_t i = 0; i < SEEDS || (taken <= SNAPSHOTS && i < SEEDS + SPARE_SEEDS); i++)
+        taken += snapshots_of_one_seed((first_seed() + i) * 31);
     print_message("%d snapshots taken while entries went on; each plus the rest gave the same state\n", taken);
-    assert_true(taken > TIMES(50));
+    assert_true(taken > SNAPSHOTS);
 }
 
 int main(void)
