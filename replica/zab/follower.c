@@ -132,10 +132,26 @@ static void acknowledge_leader(struct zab *zab)
                                           .zxid = ZAB_BUG(NEW_LEADER_EARLY) ? zab->target : zab->durable});
 }
 
+void follower_expect_snapshot(struct zab *zab, const struct peer *peer, uint64_t zxid)
+{
+    struct zab_action *action = emit(zab, ZAB_EXPECT_SNAPSHOT);
+    action->peer = peer->id;
+    action->zxid = zab->snapshot = zxid;
+}
+
+/* The snapshot of a leader that this replica has left could replace entries that the replica has acknowledged since. */
+void follower_snapshot_received(struct zab *zab, const struct peer *peer, uint64_t zxid)
+{
+    const bool is_expected = zab->role == ZAB_FOLLOWING && zab->leader == peer->id && zab->snapshot == zxid;
+    if (zxid == 0 || (!is_expected && !ZAB_BUG(ANY_SNAPSHOT)))
+        return;
+    emit(zab, ZAB_INSTALL_SNAPSHOT)->zxid = zxid;
+}
+
 static void receive_sync(struct zab *zab, struct peer *leader, const struct zab_message *message)
 {
     uint64_t last = history_last(&zab->history);
-    if (zab->in_step || message->round != zab->attempt)
+    if (zab->in_step || zab->snapshot != 0 || message->round != zab->attempt)
         return;
     progress(zab);
     if (message->sync == ZAB_DIFF && message->zxid == last)
@@ -143,7 +159,7 @@ static void receive_sync(struct zab *zab, struct peer *leader, const struct zab_
     else if (message->sync == ZAB_TRUNC && message->zxid < last)
         receive_trunc(zab, message->zxid);
     else if (message->sync == ZAB_SNAP && message->zxid > last)
-        zab->snapshot = message->zxid; /* until it is durable and loaded nothing here changes: see ZAB_SNAPSHOT_DONE */
+        follower_expect_snapshot(zab, leader, message->zxid); /* The history stays until ZAB_SNAPSHOT_DONE. */
     else
         zab_refuse(zab, leader, ERR_INVALID);
 }

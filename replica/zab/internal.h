@@ -234,6 +234,9 @@ void follower_start(struct zab *zab, struct peer *leader);
 void follower_leave(struct zab *zab); /* → LOOKING */
 void follower_receive(struct zab *zab, struct peer *peer, const struct zab_message *message);
 void follower_durable(struct zab *zab);
+void follower_expect_snapshot(struct zab *zab, const struct peer *peer, uint64_t zxid);
+/* Asks for the installation of a snapshot that has come whole, if this replica still waits for that snapshot. */
+void follower_snapshot_received(struct zab *zab, const struct peer *peer, uint64_t zxid);
 void follower_snapshot(struct zab *zab);
 void follower_tick(struct zab *zab);
 uint64_t follower_deadline(const struct zab *zab);

@@ -36,6 +36,7 @@ enum zab_bug {
     BUG_ONLY_WHOLE_ENTRIES,   /* a piece of an entry is no progress */
     BUG_WAITS_FOR_OWN_DISK,   /* a replica applies nothing while its own disk stalls */
     BUG_EARLY_IN_STALL,       /* a follower whose disk stalls applies what an early COMMIT names */
+    BUG_ANY_SNAPSHOT,         /* a replica installs the snapshot of a peer that it does not follow */
     BUG_COUNT,
 };
 extern enum zab_bug zab_planted;

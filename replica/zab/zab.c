@@ -5,7 +5,7 @@
  *   1. committed ≤ last and durable ≤ last, each a zxid of this replica's history. Only stall.c lets `committed` pass
  *      `durable`.
  *   2. Nothing at or below `committed` is ever cut or replaced but by a snapshot that contains it. A full disk may
- *      withdraw what is not durable here.
+ *      withdraw what is not durable here. Only the leader that is followed can have a snapshot installed.
  *   3. current ≤ accepted; neither goes back. No epoch below `accepted` is followed, none is accepted from two leaders
  *      in a way that counts: so at most one leader of an epoch gets a quorum of promises.
  *   4. current = e only if the history durable here began as the initial history of e's leader.
@@ -348,6 +348,8 @@ static void receive(struct zab *zab, struct peer *peer, const struct zab_message
     peer->spoke = true;
     if (message->kind != ZAB_ENTRIES && message->last != 0 && message->last == zab->next_zxid)
         zab_settle_list(zab); /* else one that it left out might know so, and never vote for who does not */
+    if (ZAB_BUG(ANY_SNAPSHOT) && message->kind == ZAB_SYNC && message->sync == ZAB_SNAP && peer->id != zab->leader)
+        follower_expect_snapshot(zab, peer, message->zxid);
     if (message->kind == ZAB_VOTE)
         election_receive(zab, peer, message);
     else if (zab->role == ZAB_LEADING)
@@ -448,6 +450,8 @@ static void about_peer(struct zab *zab, const struct zab_event *event)
         link_down(zab, peer);
     else if (event->kind == ZAB_RECEIVE)
         receive(zab, peer, event->message);
+    else if (event->kind == ZAB_SNAPSHOT_RECEIVED)
+        follower_snapshot_received(zab, peer, event->zxid);
     else
         heard(zab, peer);
 }
@@ -479,6 +483,7 @@ static void take_event(struct zab *zab, const struct zab_event *event)
     case ZAB_LINK_DOWN:
     case ZAB_RECEIVE:
     case ZAB_HEARD:
+    case ZAB_SNAPSHOT_RECEIVED:
         about_peer(zab, event);
         break;
     case ZAB_DURABLE:

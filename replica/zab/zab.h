@@ -18,10 +18,11 @@
  *    (stall.c). It may come before ZAB_ROLE (a follower that catches up applies as it goes). If ZAB_WITHDRAWN takes
  *    applied entries away, the caller loads its state again.
  *    A follower may apply an entry before its leader does (early.c);
- *  - a snapshot on its way to a follower: each chunk that comes there, and each step of writing it, is a ZAB_HEARD.
- *    What the leader sent after the snapshot is received after ZAB_SNAPSHOT_DONE (PING at once: the leader waits for
- *    its PONG). On ZAB_ROLE LOOKING and on the link's end what there is of a snapshot is thrown away.
- * Times are milliseconds of the caller's monotonic clock. */
+ *  - a follower stores the chunks of a snapshot in a temporary file, and only after ZAB_EXPECT_SNAPSHOT. Each chunk is
+ *    a ZAB_HEARD, and the end is a ZAB_SNAPSHOT_RECEIVED. The snapshot replaces the history only at
+ * ZAB_INSTALL_SNAPSHOT. What the leader sent after the snapshot is received after ZAB_SNAPSHOT_DONE (PING at once: the
+ * leader waits for its PONG). On ZAB_ROLE LOOKING and on the link's end the temporary file is thrown away. Times are
+ * milliseconds of the caller's monotonic clock. */
 #ifndef PACT_ZAB_H
 #define PACT_ZAB_H
 
@@ -76,6 +77,7 @@ enum zab_event_kind {
     ZAB_PURGED = 11,       /* zxid: the log begins after it now; peers behind it need a snapshot. (A peer being fed from
                               there: the caller resets its link) */
     ZAB_HEARD = 12,        /* peer: something else came from it (a piece of bulk data, a beacon): it is alive */
+    ZAB_SNAPSHOT_RECEIVED = 13, /* peer, zxid: the last chunk of that peer's snapshot has come */
 };
 
 struct zab_event {
@@ -102,10 +104,13 @@ enum zab_action_kind {
     ZAB_COMMITTED = 8,  /* zxid: apply up to here */
     ZAB_ROLE = 9, /* role, leader, epoch: this replica now leads or follows in ZAB_BROADCAST, or is LOOKING (again,
                      perhaps without having got that far): then nothing it queued for proposal may survive */
-    ZAB_BARRIER_DONE = 10, /* token, zxid: it led after the question; zab_shown at the question. That zxid may not be
-                              committed yet, and may be lost with the term. A reader must wait for ZAB_COMMITTED here */
-    ZAB_FOLLOWER_NEW = 11, /* leader only. peer: synchronised, but not a voter: name its incarnation by an entry */
-    ZAB_FATAL = 12,        /* code: histories contradict each other; the replica must end */
+    ZAB_BARRIER_DONE = 10,    /* token, zxid: it led after the question; zab_shown at the question. That zxid may not be
+                                 committed yet, and may be lost with the term. A reader must wait for ZAB_COMMITTED here */
+    ZAB_FOLLOWER_NEW = 11,    /* leader only. peer: synchronised, but not a voter: name its incarnation by an entry */
+    ZAB_FATAL = 12,           /* code: histories contradict each other; the replica must end */
+    ZAB_EXPECT_SNAPSHOT = 13, /* peer, zxid: store the chunks that this peer sends next, in place of any others */
+    ZAB_INSTALL_SNAPSHOT = 14, /* zxid: replace the log and the state by the received snapshot, durably, and report
+                                  ZAB_SNAPSHOT_DONE. After a failure, reset the link instead */
 };
 
 struct zab_action {

@@ -83,7 +83,7 @@ struct tale_node {
     size_t fed[TALE_MEMBERS + 1];
     struct tale_packet *snapshot; /* came whole, being written */
     uint64_t snapshot_ms;
-    uint32_t snapshot_from;
+    uint32_t snapshot_from, expected_from;
     const struct tale_packet *hand;
     bool named;
     struct tale_barrier barriers[8];

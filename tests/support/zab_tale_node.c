@@ -146,12 +146,15 @@ static void take_role(struct tale *tale, struct tale_node *node, const struct za
         memset(node->barriers, 0, sizeof node->barriers);
         tale_packet_free(node->snapshot);
         node->snapshot = NULL;
+        node->expected_from = 0;
     } else if (action->role == ZAB_LEADING) {
         tale_check_leader(tale, node, action->epoch);
     } else {
         tale_check_follower(tale, node, action->epoch);
     }
 }
+
+static void install_snapshot(struct tale *tale, struct tale_node *node);
 
 static void carry_out_one(struct tale *tale, struct tale_node *node, const struct zab_action *action)
 {
@@ -189,6 +192,12 @@ static void carry_out_one(struct tale *tale, struct tale_node *node, const struc
         break;
     case ZAB_FOLLOWER_NEW:
         name_follower(tale, node, action->peer);
+        break;
+    case ZAB_EXPECT_SNAPSHOT:
+        node->expected_from = action->peer;
+        break;
+    case ZAB_INSTALL_SNAPSHOT:
+        install_snapshot(tale, node);
         break;
     case ZAB_FATAL:
         tale_wrong(tale, "%u ends: %s", node->id, error_name(action->code));
@@ -272,6 +281,17 @@ void tale_sync_done(struct tale *tale, struct tale_node *node)
 
 void tale_snapshot_done(struct tale *tale, struct tale_node *node)
 {
+    const struct tale_list *list = &node->snapshot->list;
+    tale_step(tale, node,
+              (struct zab_event){.kind = ZAB_SNAPSHOT_RECEIVED,
+                                 .peer = node->snapshot_from,
+                                 .zxid = tale_list_zxid(list, list->count)});
+    tale_packet_free(node->snapshot);
+    node->snapshot = NULL;
+}
+
+static void install_snapshot(struct tale *tale, struct tale_node *node)
+{
     struct tale_packet *packet = node->snapshot;
     node->snapshot = NULL;
     tale->counts.snapshots++;
@@ -297,8 +317,7 @@ void tale_receive_kept(struct tale *tale, struct tale_node *node, uint32_t from,
 {
     struct zab_event event = {.kind = ZAB_HEARD, .peer = from};
     if (packet->kind == PACKET_END) {
-        if (zab_role(node->zab) == ZAB_FOLLOWING && zab_leader(node->zab) == from &&
-            tale_list_zxid(&packet->list, packet->list.count) > zab_last(node->zab)) {
+        if (node->expected_from == from) {
             node->snapshot = packet;
             node->snapshot_from = from;
             node->snapshot_ms = tale->now_ms + 5 + (tale->fixed ? 0 : tale_draw(tale, 60));

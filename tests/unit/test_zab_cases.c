@@ -359,6 +359,52 @@ static void a_snapshot_of_an_earlier_attempt_begins_an_election(void **unused)
     }
 }
 
+static bool was_asked(enum zab_action_kind kind)
+{
+    for (size_t i = 0; i < update.count; i++)
+        if (update.list[i].kind == kind)
+            return true;
+    return false;
+}
+
+static void announce_snapshot(uint32_t peer, uint64_t zxid)
+{
+    hear(peer, (struct zab_message){.kind = ZAB_SYNC, .epoch = TERM, .round = 2, .sync = ZAB_SNAP, .zxid = zxid});
+}
+
+static bool installs_snapshot(uint32_t peer, uint64_t zxid)
+{
+    update.count = 0;
+    step((struct zab_event){.kind = ZAB_SNAPSHOT_RECEIVED, .peer = peer, .zxid = zxid});
+    return was_asked(ZAB_INSTALL_SNAPSHOT);
+}
+
+static void only_the_leaders_announced_snapshot_is_installed(void **unused)
+{
+    (void)unused;
+    rejoin(TERM);
+    announce_snapshot(WORSE, LAST + 1);
+    assert_false(was_asked(ZAB_EXPECT_SNAPSHOT));
+    assert_false(installs_snapshot(WORSE, LAST + 1));
+    assert_false(installs_snapshot(BETTER, LAST + 1));
+
+    announce_snapshot(BETTER, LAST + 1);
+    assert_true(was_asked(ZAB_EXPECT_SNAPSHOT));
+    assert_false(installs_snapshot(WORSE, LAST + 1));
+    assert_false(installs_snapshot(BETTER, LAST + 2));
+    assert_true(installs_snapshot(BETTER, LAST + 1));
+}
+
+static void the_snapshot_of_a_former_leader_is_not_installed(void **unused)
+{
+    (void)unused;
+    rejoin(TERM);
+    announce_snapshot(BETTER, LAST + 1);
+    step((struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = LAST});
+    assert_int_equal(zab_role(zab), ZAB_LOOKING);
+    assert_false(installs_snapshot(BETTER, LAST + 1));
+}
+
 /* Such a candidate sends no beacons while it saves its epoch. */
 static void a_candidate_of_an_older_release_may_be_silent(void **unused)
 {
@@ -399,6 +445,8 @@ int main(void)
         CASE(a_follower_ends_rather_than_cut_a_committed_entry),
         CASE(a_sync_from_another_zxid_resets_the_link),
         CASE(a_snapshot_of_an_earlier_attempt_begins_an_election),
+        CASE(only_the_leaders_announced_snapshot_is_installed),
+        CASE(the_snapshot_of_a_former_leader_is_not_installed),
         CASE(a_candidate_of_an_older_release_may_be_silent),
         CASE(a_disk_that_hangs_gets_no_more_beacons),
     };

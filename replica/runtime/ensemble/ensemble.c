@@ -280,6 +280,12 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
     case ZAB_APPEND:
         append_received(replica, action->skip);
         break;
+    case ZAB_EXPECT_SNAPSHOT:
+        install_expect(replica, action->peer, action->zxid);
+        break;
+    case ZAB_INSTALL_SNAPSHOT:
+        install_snapshot(replica);
+        break;
     case ZAB_COMMITTED:
         /* pipeline_apply handles it at the end of the turn. */
         break;

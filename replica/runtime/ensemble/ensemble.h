@@ -57,12 +57,13 @@ void slow_parts_look(struct replica *replica); /* Runs every TICK_MS. */
 
 /* --- install.c: the follower's side of a snapshot --- */
 
-/* Notes that `peer` has announced a snapshot at `zxid`. */
-void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid);
+/* Carries out ZAB_EXPECT_SNAPSHOT. */
+void install_expect(struct replica *replica, uint32_t peer, uint64_t zxid);
 /* Feeds snapshot bytes of any length to loader_feed in small pieces, and gives way between them. */
 int install_feed(struct snapshot_loader *loader, const uint8_t *at, size_t len);
 void install_chunk(struct replica *replica, struct bytes chunk);
-void install_end(struct replica *replica);
+/* Carries out ZAB_INSTALL_SNAPSHOT. It does nothing if the link has ended since the last chunk. */
+void install_snapshot(struct replica *replica);
 void install_abort(struct replica *replica);
 /* Runs every TICK_MS. Returns whether the replica still waits after a snapshot that it could not store. */
 bool install_pauses(struct replica *replica, uint64_t now_ms);

@@ -1,5 +1,7 @@
 /* The follower writes each chunk of a snapshot to disk and loads it into a new tree; the old tree serves nobody
- * meanwhile. The snapshot replaces the old state, on disk and in memory, only when all of it is durable. */
+ * meanwhile. The snapshot replaces the old state, on disk and in memory, only when Zab asks for that, and when
+ * all of the snapshot is durable. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -33,7 +35,7 @@ void install_abort(struct replica *replica)
     *install = (struct install){0};
 }
 
-void install_announced(struct replica *replica, uint32_t peer, uint64_t zxid)
+void install_expect(struct replica *replica, uint32_t peer, uint64_t zxid)
 {
     install_abort(replica);
     replica->ensemble.install.peer = peer;
@@ -141,9 +143,9 @@ static int make_durable(struct replica *replica, const char **cause)
 {
     struct install *install = &replica->ensemble.install;
     *cause = store_error(replica->store);
-    int code = store_truncate(replica->store, install->zxid); /* a tail of a higher epoch would seem to follow it */
-    if (code == ERR_OK) /* The log restarts in a new segment. Without one, the snapshot would only take space. */
-        code = store_prepare(replica->store);
+    assert(install->zxid > store_last_zxid(replica->store)); /* Zab accepts no other snapshot. */
+    /* The log restarts in a new segment. Without one, the snapshot would only take space. */
+    int code = store_prepare(replica->store);
     if (code != ERR_OK)
         return code;
     code = snapshot_writer_commit(install->writer);
@@ -154,7 +156,7 @@ static int make_durable(struct replica *replica, const char **cause)
     return code;
 }
 
-void install_end(struct replica *replica)
+void install_snapshot(struct replica *replica)
 {
     struct install *install = &replica->ensemble.install;
     struct state *state = NULL;

@@ -154,8 +154,6 @@ static void on_refused(struct replica *replica, struct member *member, const str
 
 static void on_zab(struct replica *replica, const struct member *member, const struct zab_message *zab)
 {
-    if (zab->kind == ZAB_SYNC && zab->sync == ZAB_SNAP && member->id != replica->ensemble.install.peer)
-        install_announced(replica, member->id, zab->zxid);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_RECEIVE, .peer = member->id, .message = zab});
     ensemble_run(replica); /* The event borrows the message, so Zab must run now. */
 }
@@ -190,10 +188,14 @@ static void on_snapshot(struct replica *replica, const struct member *member, co
     if (member->id != replica->ensemble.install.peer)
         return;
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_HEARD, .peer = member->id});
-    if (message->kind == PEER_SNAPSHOT_CHUNK)
+    if (message->kind == PEER_SNAPSHOT_CHUNK) {
         install_chunk(replica, message->chunk);
-    else
-        install_end(replica);
+        return;
+    }
+    replica_notify_zab(
+        replica,
+        &(struct zab_event){.kind = ZAB_SNAPSHOT_RECEIVED, .peer = member->id, .zxid = replica->ensemble.install.zxid});
+    ensemble_run(replica); /* The leader's next message builds on the snapshot. */
 }
 
 /* Asks this replica's mounts and clients to resend, because the leader misses some of their request numbers. */
