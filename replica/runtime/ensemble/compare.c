@@ -40,14 +40,20 @@ static bool digest_at(const struct compare_marks *marks, uint64_t zxid, uint64_t
     return false;
 }
 
+/* After a start, the state can have entries that are not committed. Only a replica that serves is known to share those
+ * entries with its leader. */
+void compare_label_digest(const struct replica *replica, struct message_status *status)
+{
+    status->zxid = replica->serving ? state_zxid(replica->state) : 0;
+}
+
 void compare_send(struct replica *replica)
 {
     struct message_member members[MEMBERS_MAX];
     struct message message;
     struct buffer encoded = {0};
     status_fill(replica, members, &message);
-    /* After a restart, the state and its digest can include entries that are not committed yet. */
-    message.status.zxid = state_zxid(replica->state);
+    compare_label_digest(replica, &message.status);
     int code = encode_message(&message, &encoded);
     assert(code == ERR_OK);
     peers_send(replica, zab_leader(replica->ensemble.zab),

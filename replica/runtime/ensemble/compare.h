@@ -26,6 +26,8 @@ enum compare_verdict compare_judge(size_t members, size_t same, size_t other, si
 
 /* Records the state's zxid and digest after each apply. */
 void compare_applied(struct replica *replica);
+/* Gives a status for a peer the zxid to which its digest belongs, or 0 if no leader may compare that digest. */
+void compare_label_digest(const struct replica *replica, struct message_status *status);
 /* Sends this follower's status, with its zxid and digest, to the leader. */
 void compare_send(struct replica *replica);
 /* Compares a follower's digest with the leader's, and carries out the verdict. */

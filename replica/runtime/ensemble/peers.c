@@ -254,8 +254,7 @@ void peers_send_status(struct replica *replica)
     if (!tells || replica->ensemble.member_count == 0)
         return;
     status_fill(replica, members, &message);
-    if (!replica->serving) /* The tree may have uncommitted entries, so no leader may compare its digest. */
-        message.status.zxid = 0;
+    compare_label_digest(replica, &message.status);
     int code = encode_message(&message, &encoded);
     assert(code == ERR_OK);
     for (size_t i = 0; i < message.status.member_count; i++) {
