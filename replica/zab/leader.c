@@ -257,7 +257,8 @@ void leader_step_down(struct zab *zab)
 
 void leader_forget(struct zab *zab, struct peer *peer)
 {
-    if (peer->fed && peer->linked)
+    /* A link can end in the send before ZAB_FEED. The end of that link has then not ended the feed. */
+    if (peer->fed)
         emit(zab, ZAB_UNFEED)->peer = peer->id;
     peer->stage = AWAY;
     peer->fed = peer->welcomed = peer->promised = false;

@@ -405,6 +405,17 @@ static void the_snapshot_of_a_former_leader_is_not_installed(void **unused)
     assert_false(installs_snapshot(BETTER, LAST + 1));
 }
 
+/* The link can end in the send of SYNC, and the runtime begins the feed after that. */
+static void the_end_of_a_link_ends_its_feed(void **unused)
+{
+    (void)unused;
+    establish(LAST);
+    update.count = 0;
+    step((struct zab_event){.kind = ZAB_LINK_DOWN, .peer = WORSE});
+    assert_int_equal(zab_role(zab), ZAB_LEADING);
+    assert_true(was_asked(ZAB_UNFEED));
+}
+
 /* Such a candidate sends no beacons while it saves its epoch. */
 static void a_candidate_of_an_older_release_may_be_silent(void **unused)
 {
@@ -447,6 +458,7 @@ int main(void)
         CASE(a_snapshot_of_an_earlier_attempt_begins_an_election),
         CASE(only_the_leaders_announced_snapshot_is_installed),
         CASE(the_snapshot_of_a_former_leader_is_not_installed),
+        CASE(the_end_of_a_link_ends_its_feed),
         CASE(a_candidate_of_an_older_release_may_be_silent),
         CASE(a_disk_that_hangs_gets_no_more_beacons),
     };
