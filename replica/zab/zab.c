@@ -188,6 +188,14 @@ void zab_set_list(struct zab *zab, uint64_t zxid, const struct zab_list *list)
         zab_settle_list(zab);
 }
 
+/* A pending list was in the log that the snapshot has replaced, and may never have been committed. */
+void zab_load_list(struct zab *zab, uint64_t zxid, const struct zab_list *list)
+{
+    if (!ZAB_BUG(SNAPSHOT_SETTLES_LIST))
+        zab->next_zxid = 0;
+    zab_set_list(zab, zxid, list);
+}
+
 bool zab_list_settled(const struct zab *zab)
 {
     return zab->next_zxid == 0 || ZAB_BUG(SECOND_CHANGE);
@@ -216,6 +224,7 @@ struct zab *zab_new(const struct zab_options *options, uint64_t now_ms)
     zab->restored = options->restored;
     zab->least_to_lead = options->least_to_lead;
     zab->joins = options->joins;
+    zab->full = options->is_full;
     zab->may_be_even = options->may_be_even;
     zab->durable = history_last(&zab->history);
     zab->committed = zab->commit = options->base;

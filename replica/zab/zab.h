@@ -164,6 +164,7 @@ struct zab_options {
     uint64_t restored; /* the end of a history that was restored from a backup, if this ensemble has not begun yet */
     uint64_t least_to_lead; /* The replica is no candidate while its history ends at `restored` and below this zxid. */
     bool joins;          /* An ensemble may exist already: the replica founds none, even if it is alone in the list. */
+    bool is_full;        /* The disk has no space, as after ZAB_WITHDRAWN, until ZAB_SPACE. */
     bool may_be_even;    /* An even number of members may found the ensemble, because they were one before. */
     int64_t stamp_ns;    /* of the newest entry */
     uint64_t running_ns; /* now, as in struct zab_clocks */
@@ -193,11 +194,12 @@ int64_t zab_time(const struct zab *zab, struct zab_clocks now);
  * an entry there. ERR_NO_QUORUM: it does not lead, or is out of counters (the next step elects); ERR_NO_SPACE: since
  * ZAB_WITHDRAWN. */
 int zab_propose(struct zab *zab, struct zab_clocks now, uint64_t *zxid, int64_t *stamp_ns);
-/* The entry at zxid makes this the list of voters: it was appended just now, or is in the snapshot which
- * ZAB_SNAPSHOT_DONE is about to report. To be told before the next step. The same list once more says that the entry
- * before is committed: a leader logs it when that is so, or else, after all were stopped at once, those who have left
- * the list would be needed again. */
+/* The entry at zxid makes this the list of voters: it was appended just now. To be told before the next step. The same
+ * list once more says that the entry before is committed: a leader logs it when that is so, or else, after all were
+ * stopped at once, those who have left the list would be needed again. */
 void zab_set_list(struct zab *zab, uint64_t zxid, const struct zab_list *list);
+/* Gives the list of the snapshot that ZAB_SNAPSHOT_DONE is about to report, and the entry that made that list. */
+void zab_load_list(struct zab *zab, uint64_t zxid, const struct zab_list *list);
 /* All such entries are committed: only then may a leader propose another. */
 bool zab_list_settled(const struct zab *zab);
 /* The header of an ENTRIES message, for any peer: `count` entries of one epoch; `previous`: the one before them in the

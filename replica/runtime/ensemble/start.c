@@ -264,6 +264,7 @@ static void start_zab(struct replica *replica, const struct history *history)
         .restored = restored_zxid(replica->state),
         .least_to_lead = switch_least_to_lead(replica),
         .joins = (!epochs.voter || switch_is_pending(replica)) && !members_may_found(replica),
+        .is_full = replica->full || replica->ensemble.install_failure.health == INSTALL_PAUSED,
         .may_be_even = replica->has_saved_members,
         .runs = history->runs,
         .run_count = history->count,
@@ -305,6 +306,14 @@ void start_release_state(struct replica *replica)
     zk_send_away(replica);
 }
 
+/* A new Zab knows nothing of the feeds and the snapshot that the former Zab has asked for. */
+static void end_transfers(struct replica *replica)
+{
+    install_abort(replica);
+    for (size_t i = 0; i < replica->ensemble.member_count; i++)
+        follower_unfeed(replica, replica->ensemble.members[i]);
+}
+
 static void retire_zab(struct replica *replica, struct zab *former)
 {
     zab_free(former);
@@ -318,6 +327,7 @@ void start_zab_again(struct replica *replica)
 {
     struct zab *former = replica->ensemble.zab;
     assert(store_last_zxid(replica->store) == state_zxid(replica->state));
+    end_transfers(replica);
     start_over(replica);
     start_zab(replica, &(struct history){.base = state_zxid(replica->state)});
     retire_zab(replica, former);
@@ -326,6 +336,7 @@ void start_zab_again(struct replica *replica)
 int start_again(struct replica *replica, char *text, size_t text_len)
 {
     struct zab *former = replica->ensemble.zab;
+    end_transfers(replica);
     start_release_state(replica);
     state_free(replica->state);
     replica->state = NULL;

@@ -122,7 +122,7 @@ void members_loaded(struct replica *replica)
     uint64_t zxid;
     members_logged(replica, &zxid);
     members_voters(replica, &list);
-    zab_set_list(replica->ensemble.zab, zxid, &list);
+    zab_load_list(replica->ensemble.zab, zxid, &list);
 }
 
 bool members_name_self(const struct replica *replica)
@@ -356,7 +356,8 @@ bool members_is_at(const struct member *member, const struct member_place *place
 }
 
 /* Names the member's data directory or gives it a vote, one step per call. Returns false if there is nothing to
- * change. */
+ * change. Safety needs the member to be synchronised: the naming entry then follows all that its lost disk has
+ * acknowledged, and the member gets its vote only with that entry. */
 static bool promote(struct replica *replica, struct listed *listed, uint64_t list_zxid)
 {
     struct zab_peer_status peer;
