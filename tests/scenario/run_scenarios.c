@@ -35,7 +35,7 @@ static void complain(struct script *script, const char *what, const char *about)
 static uint32_t replica(struct script *script, const char *word)
 {
     unsigned long id = strtoul(word, NULL, 10);
-    if (id >= 1 && id <= script->tale->members)
+    if (id >= 1 && id <= script->tale->shell.members)
         return (uint32_t)id;
     complain(script, "no such replica", word);
     return 1;
@@ -54,14 +54,14 @@ static uint64_t zxid_of(const char *word)
 static void set_disk(struct script *script, const struct words *words)
 {
     struct tale *tale = script->tale;
-    struct tale_node *node = &tale->nodes[replica(script, words->at[1])];
-    node->epochs.voter = true;
+    struct shell_node *node = &tale->shell.nodes[replica(script, words->at[1])];
+    node->disk.epochs.voter = true;
     for (size_t i = 2; i < words->count; i++) {
         const char *next = i + 1 < words->count ? words->at[i + 1] : "";
         if (strcmp(words->at[i], "accepted") == 0)
-            node->epochs.accepted = (uint32_t)strtoul(next, NULL, 10);
+            node->disk.epochs.accepted = (uint32_t)strtoul(next, NULL, 10);
         else if (strcmp(words->at[i], "current") == 0)
-            node->epochs.current = (uint32_t)strtoul(next, NULL, 10);
+            node->disk.epochs.current = (uint32_t)strtoul(next, NULL, 10);
         const char *dash = strchr(words->at[i], '-');
         if (strchr(words->at[i], '.') == NULL)
             continue;
@@ -75,17 +75,17 @@ static void set_disk(struct script *script, const struct words *words)
  */
 static void restore_disk(struct script *script, const struct words *words)
 {
-    struct tale_node *node = &script->tale->nodes[replica(script, words->at[1])];
-    node->restored = zxid_of(words->at[2]);
-    node->least_to_lead = words->count > 3 ? zxid_of(words->at[3]) : 0;
-    node->epochs.accepted = (uint32_t)(node->restored >> 32);
-    tale_found(script->tale, node->id, node->restored);
-    node->base = node->purged = node->log.count;
+    struct shell_node *node = &script->tale->shell.nodes[replica(script, words->at[1])];
+    node->disk.restored = zxid_of(words->at[2]);
+    node->disk.least_to_lead = words->count > 3 ? zxid_of(words->at[3]) : 0;
+    node->disk.epochs.accepted = (uint32_t)(node->disk.restored >> 32);
+    tale_found(script->tale, node->id, node->disk.restored);
+    node->disk.snapshot = node->disk.purged = node->disk.log;
 }
 
 static void partition(struct script *script, const struct words *words)
 {
-    uint32_t side[TALE_MEMBERS + 1] = {0}, at = 1;
+    uint32_t side[SHELL_IDS] = {0}, at = 1;
     struct tale *tale = script->tale;
     for (size_t i = 1; i < words->count; i++) {
         if (strcmp(words->at[i], "|") == 0)
@@ -93,8 +93,8 @@ static void partition(struct script *script, const struct words *words)
         else
             side[replica(script, words->at[i])] = at;
     }
-    for (uint32_t a = 1; a <= tale->members; a++)
-        for (uint32_t b = a + 1; b <= tale->members; b++)
+    for (uint32_t a = 1; a <= tale->shell.members; a++)
+        for (uint32_t b = a + 1; b <= tale->shell.members; b++)
             tale_block(tale, a, b, side[a] != side[b]);
 }
 
@@ -116,11 +116,11 @@ static enum zab_action_kind action_named(struct script *script, const char *word
 
 static void play_settle(struct script *script)
 {
-    uint64_t until_ms = script->tale->now_ms + 5000;
-    while (!tale_settled(script->tale) && script->tale->now_ms < until_ms && script->tale->wrong[0] == '\0')
+    uint64_t until_ms = script->tale->shell.now_ms + 5000;
+    while (!tale_settled(script->tale) && script->tale->shell.now_ms < until_ms && script->tale->shell.wrong[0] == '\0')
         tale_run(script->tale, 1);
     if (!tale_settled(script->tale))
-        tale_wrong(script->tale, "it does not settle");
+        shell_wrong(&script->tale->shell, "it does not settle");
 }
 
 /* propose ID TEXT… */
@@ -130,7 +130,7 @@ static void play_propose(struct script *script, const struct words *words)
     for (size_t i = 2; i < words->count; i++) {
         int code = tale_propose(script->tale, id, words->at[i]);
         if (code != ERR_OK)
-            tale_note(script->tale, id, "refuses %s: %s", words->at[i], error_name(code));
+            shell_note(&script->tale->shell, id, "refuses %s: %s", words->at[i], error_name(code));
     }
 }
 
@@ -138,7 +138,7 @@ static void play_propose(struct script *script, const struct words *words)
 static void play_power(struct script *script, const struct words *words)
 {
     if (words->count == 4 && strcmp(words->at[2], "before") == 0) {
-        script->tale->nodes[replica(script, words->at[1])].trap = action_named(script, words->at[3]);
+        script->tale->shell.nodes[replica(script, words->at[1])].trap = action_named(script, words->at[3]);
         return;
     }
     for (size_t i = 1; i < words->count; i++)
@@ -153,12 +153,12 @@ static void play_each(struct script *script, const struct words *words, void (*p
 
 static void freeze(struct tale *tale, uint32_t id)
 {
-    tale->nodes[id].frozen = true;
+    tale->hosts[id].frozen = true;
 }
 
 static void thaw(struct tale *tale, uint32_t id)
 {
-    tale->nodes[id].frozen = false;
+    tale->hosts[id].frozen = false;
 }
 
 static void fill(struct tale *tale, uint32_t id)
@@ -173,8 +173,8 @@ static void make_space(struct tale *tale, uint32_t id)
 
 static void heal(struct tale *tale)
 {
-    for (uint32_t a = 1; a <= tale->members; a++)
-        for (uint32_t b = a + 1; b <= tale->members; b++)
+    for (uint32_t a = 1; a <= tale->shell.members; a++)
+        for (uint32_t b = a + 1; b <= tale->shell.members; b++)
             tale_block(tale, a, b, false);
 }
 
@@ -195,7 +195,7 @@ static bool play_pair(struct script *script, const struct words *words)
     if (words->count != 3)
         return false;
     if (strcmp(words->at[0], "sync-takes") == 0) {
-        script->tale->sync_ms[replica(script, words->at[1])] = (uint32_t)strtoul(words->at[2], NULL, 10);
+        script->tale->hosts[replica(script, words->at[1])].sync_ms = (uint32_t)strtoul(words->at[2], NULL, 10);
         return true;
     }
     uint32_t from = replica(script, words->at[1]), to = replica(script, words->at[2]);
@@ -222,17 +222,17 @@ static bool play_general(struct script *script, const struct words *words)
     else if (strcmp(word, "run") == 0)
         tale_run(script->tale, strtoull(value, NULL, 10));
     else if (strcmp(word, "show") == 0)
-        tale_print(script->tale, script->out);
+        shell_print(&script->tale->shell, script->out);
     else if (strcmp(word, "messages") == 0)
-        script->tale->trace_messages = strcmp(value, "on") == 0;
+        script->tale->shell.traces_messages = strcmp(value, "on") == 0;
     else if (strcmp(word, "counters") == 0)
-        script->tale->counter_last = (uint32_t)strtoul(value, NULL, 10);
+        script->tale->shell.counter_last = (uint32_t)strtoul(value, NULL, 10);
     else if (strcmp(word, "early") == 0)
         script->tale->commits_early = strcmp(value, "on") == 0;
     else if (strcmp(word, "distance") == 0)
         script->tale->distance_ms = (uint32_t)strtoul(value, NULL, 10);
     else if (strcmp(word, "silence") == 0)
-        script->tale->silence_ms = (uint32_t)strtoul(value, NULL, 10);
+        script->tale->shell.silence_ms = (uint32_t)strtoul(value, NULL, 10);
     else if (strcmp(word, "partition") == 0)
         partition(script, words);
     else if (strcmp(word, "heal") == 0)
@@ -280,9 +280,9 @@ static void play_line(struct script *script, const char *line)
     if (words.count == 0 || line[0] == '#')
         return;
     if (strcmp(words.at[0], "ensemble") == 0 && words.count == 2 && script->tale == NULL) {
-        script->tale = tale_new(strtoul(words.at[1], NULL, 10) % (TALE_MEMBERS + 1), 1);
+        script->tale = tale_new((uint32_t)strtoul(words.at[1], NULL, 10) % SHELL_IDS, 1);
         script->tale->fixed = true;
-        script->tale->trace = script->out;
+        script->tale->shell.trace = script->out;
     } else if (script->tale == NULL) {
         complain(script, "no ensemble yet", words.at[0]);
     } else {
@@ -343,9 +343,9 @@ static bool run_file(const char *path, bool rewrite)
         at += strlen(at) < len ? strlen(at) : len;
     }
     fclose(script.out);
-    bool right = !script.failed && script.tale != NULL && script.tale->wrong[0] == '\0';
-    if (script.tale != NULL && script.tale->wrong[0] != '\0')
-        fprintf(stderr, "%s: %s\n", path, script.tale->wrong);
+    bool right = !script.failed && script.tale != NULL && script.tale->shell.wrong[0] == '\0';
+    if (script.tale != NULL && script.tale->shell.wrong[0] != '\0')
+        fprintf(stderr, "%s: %s\n", path, script.tale->shell.wrong);
     if (rewrite && right)
         right = rewrite_file(path, now);
     else if (strcmp(old, now) != 0) {
@@ -353,7 +353,7 @@ static bool run_file(const char *path, bool rewrite)
         right = false;
     }
     if (script.tale != NULL) {
-        script.tale->trace = NULL; /* what ends with the tale is no part of it, and the stream is closed */
+        script.tale->shell.trace = NULL; /* what ends with the tale is no part of it, and the stream is closed */
         tale_free(script.tale);
     }
     free(old);

@@ -1,9 +1,9 @@
 /* zab_tale.c - see zab_tale.h: time, and what the test does. */
 #include "tests/support/zab_tale.h"
 
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
+#include "proto/base/memory.h"
+
+enum { BATCH = 4, CHUNKS = 3 }; /* entries in one message, and chunks in one snapshot */
 
 uint64_t tale_draw(struct tale *tale, uint64_t below)
 {
@@ -13,219 +13,194 @@ uint64_t tale_draw(struct tale *tale, uint64_t below)
     return (z ^ z >> 31) % below;
 }
 
-uint64_t tale_delay(struct tale *tale)
+/* Draws a beginning of `longest` that is at least as long as `shortest`. */
+static uint32_t draw_log(struct tale *tale, uint32_t shortest, uint32_t longest)
 {
-    if (tale->fixed)
-        return 1 + tale->distance_ms;
-    return tale_draw(tale, 30) == 0 ? tale_draw(tale, 60) : tale_draw(tale, 4);
+    const struct logs *logs = &tale->shell.logs;
+    const uint32_t least = logs_length(logs, shortest);
+    return logs_first(logs, longest, least + (uint32_t)tale_draw(tale, logs_length(logs, longest) - least + 1));
 }
 
-struct tale *tale_new(size_t members, uint64_t seed)
+static void on_send(struct shell *shell, uint32_t from, uint32_t to, const struct shell_packet *packet)
 {
-    struct tale *tale = calloc(1, sizeof *tale);
-    assert(tale != NULL && members <= TALE_MEMBERS);
-    tale->members = members;
+    tale_send(CONTAINER_OF(shell, struct tale, shell), from, to, packet);
+}
+
+static void on_drop(struct shell *shell, uint32_t from, uint32_t peer)
+{
+    tale_drop(CONTAINER_OF(shell, struct tale, shell), from, peer);
+}
+
+static void on_crash(struct shell *shell, uint32_t id)
+{
+    tale_power(CONTAINER_OF(shell, struct tale, shell), id);
+}
+
+/* Returns the set of the ids from 1 to `count`. */
+static uint8_t first_ids(uint32_t count)
+{
+    return (uint8_t)(ID_BIT(count + 1) - ID_BIT(1));
+}
+
+struct tale *tale_new(uint32_t members, uint64_t seed)
+{
+    static const struct shell_network network = {.send = on_send, .drop = on_drop, .crash = on_crash};
+    struct tale *tale = mem_new(sizeof *tale);
+    shell_init(&tale->shell, &network, members, first_ids(members));
     tale->random = seed;
-    tale->now_ms = 1000;
-    tale->values = calloc(tale->value_capacity = 1024, sizeof *tale->values);
-    tale->leader_of_epoch = calloc(tale->epoch_capacity = 4096, sizeof *tale->leader_of_epoch);
-    tale->epoch_began = calloc(tale->epoch_capacity, sizeof *tale->epoch_began);
-    for (uint32_t id = 1; id <= members; id++) {
-        tale->nodes[id].id = id;
-        tale->nodes[id].incarnation = 1;
-        tale->sync_ms[id] = 1;
-    }
+    FOR_IDS (&tale->shell, id)
+        tale->hosts[id].sync_ms = 1;
     return tale;
-}
-
-static void forget_memory(struct tale *tale, struct tale_node *node)
-{
-    zab_free(node->zab);
-    node->zab = NULL;
-    node->frozen = node->named = false;
-    node->sync_ms = node->snapshot_ms = 0;
-    tale_packet_free(node->snapshot);
-    node->snapshot = NULL;
-    node->trap = 0;
-    node->trap_count = 0;
-    memset(node->feeding, 0, sizeof node->feeding);
-    memset(node->barriers, 0, sizeof node->barriers);
-    tale_unlink_all(tale, node->id);
 }
 
 void tale_free(struct tale *tale)
 {
-    for (uint32_t id = 1; id <= tale->members; id++) {
-        forget_memory(tale, &tale->nodes[id]);
-        free(tale->nodes[id].log.list);
-    }
-    for (uint32_t a = 1; a <= tale->members; a++)
-        for (uint32_t b = 1; b <= tale->members; b++) {
+    FOR_IDS (&tale->shell, a)
+        FOR_IDS (&tale->shell, b)
             tale_pipe_clear(&tale->pipes[a][b]);
-            tale_packet_free(tale->pipes[a][b].stale);
-        }
-    free(tale->truth.list);
-    free(tale->values);
-    free(tale->leader_of_epoch);
-    free(tale->epoch_began);
+    shell_free(&tale->shell);
     free(tale);
 }
 
-/* The runs of what the disk has from `from` on. */
-static size_t read_runs(const struct tale_node *node, size_t from, struct zab_run *runs)
+/* --- the work that follows an event --- */
+
+static void feed(struct tale *tale, struct shell_node *node, uint32_t peer)
 {
-    size_t count = 0;
-    for (size_t i = from; i < node->log.count; i++) {
-        uint64_t zxid = node->log.list[i].zxid;
-        if (count == 0 || runs[count - 1].epoch != (uint32_t)(zxid >> 32))
-            runs[count++] = (struct zab_run){.epoch = (uint32_t)(zxid >> 32), .first = (uint32_t)zxid};
-        runs[count - 1].last = (uint32_t)zxid;
-    }
-    return count;
+    const enum feed_state state = node->memory.feeds[peer].state;
+    uint32_t *sent = &node->memory.feeds[peer].sent;
+    for (int i = 0; state == FEED_SNAPSHOT_BEGUN && i < CHUNKS; i++)
+        tale_send(tale, node->id, peer, &(struct shell_packet){.kind = PACKET_CHUNK});
+    const struct logs *logs = &tale->shell.logs;
+    const bool has_last_sent = logs_length(logs, *sent) > logs_length(logs, node->disk.purged);
+    if (state == FEED_ENTRIES && has_last_sent && !tale->fixed && tale_draw(tale, 40) == 0)
+        *sent = logs->at[*sent].parent; /* A follower must tolerate an entry that comes twice. */
+    shell_feed(&tale->shell, node, peer, BATCH);
 }
+
+/* A truncation or a snapshot ends the sync that is under way. */
+static void begin_sync(struct tale *tale, const struct shell_node *node)
+{
+    struct tale_host *host = &tale->hosts[node->id];
+    const struct logs *logs = &tale->shell.logs;
+    if (host->sync_ends_ms != 0 && logs_begins_with(logs, node->disk.log, host->syncing) &&
+        !logs_begins_with(logs, node->disk.durable, host->syncing))
+        return;
+    host->sync_ends_ms = 0;
+    if (node->disk.durable == node->disk.log)
+        return;
+    host->sync_ends_ms =
+        tale->shell.now_ms + host->sync_ms + (tale->fixed ? 0 : tale_draw(tale, 2 * host->sync_ms + 1));
+    host->syncing = node->disk.log;
+}
+
+static void follow_up(struct tale *tale, uint32_t id)
+{
+    struct shell *shell = &tale->shell;
+    struct shell_node *node = &shell->nodes[id];
+    FOR_IDS (shell, peer)
+        if ((node->unnamed & ID_BIT(peer)) && shell_can_name(shell, node, peer))
+            shell_name(shell, node, peer);
+    node->unnamed = 0;
+    if (shell_sees_own_name(shell, node))
+        shell_take_vote(shell, node);
+    FOR_IDS (shell, peer)
+        while (shell_can_feed(node, peer))
+            feed(tale, node, peer);
+    begin_sync(tale, node);
+}
+
+void tale_deliver(struct tale *tale, uint32_t from, uint32_t to, const struct shell_packet *packet)
+{
+    shell_receive(&tale->shell, &tale->shell.nodes[to], from, packet);
+    follow_up(tale, to);
+}
+
+/* --- what the test does --- */
 
 void tale_start(struct tale *tale, uint32_t id)
 {
-    struct tale_node *node = &tale->nodes[id];
-    struct zab_run *runs = calloc(node->log.count + 1, sizeof *runs);
-    uint32_t members[TALE_MEMBERS];
-    bool all = tale->fixed || tale_draw(tale, 2) == 0;
-    assert(node->zab == NULL && runs != NULL);
-    for (uint32_t i = 0; i < tale->members; i++)
-        members[i] = i + 1;
-    struct zab_options options = {.id = id,
-                                  .members = members,
-                                  .member_count = tale->members,
-                                  .epochs = node->epochs,
-                                  .base = tale_list_zxid(&node->log, node->base),
-                                  .purged = tale_list_zxid(&node->log, node->purged),
-                                  .runs = runs,
-                                  .restored = node->restored,
-                                  .least_to_lead = node->least_to_lead,
-                                  .seed = tale->random + id,
-                                  .counter_last = tale->counter_last,
-                                  .timing.silence_ms = tale->silence_ms};
-    options.run_count = read_runs(node, all ? node->purged : node->base, runs);
-    node->durable = node->log.count;
-    node->applied = node->base;
-    node->zab = zab_new(&options, tale->now_ms);
-    free(runs);
-    for (uint32_t other = 1; other <= tale->members; other++)
+    struct shell_node *node = &tale->shell.nodes[id];
+    const bool reads_whole_log = tale->fixed || tale_draw(tale, 2) == 0;
+    shell_start(&tale->shell, node, reads_whole_log ? node->disk.purged : node->disk.snapshot, tale->random + id);
+    FOR_IDS (&tale->shell, other)
         if (other != id)
             tale_link_open(tale, id, other);
 }
 
 void tale_power(struct tale *tale, uint32_t id)
 {
-    struct tale_node *node = &tale->nodes[id];
-    size_t lost = node->log.count - node->durable;
+    struct shell_node *node = &tale->shell.nodes[id];
+    const struct shell_disk *disk = &node->disk;
     if (node->zab == NULL)
         return;
-    tale->counts.crashes++;
-    if (lost > 0 && !tale->fixed)
-        lost -= tale_draw(tale, lost + 1);
-    node->log.count -= lost;
-    node->durable = node->log.count;
-    forget_memory(tale, node);
-    tale_note(tale, id, "off");
+    shell_power_off(&tale->shell, node, tale->fixed ? disk->durable : draw_log(tale, disk->durable, disk->log));
+    tale->hosts[id].frozen = false;
+    tale->hosts[id].sync_ends_ms = 0;
+    tale_unlink_all(tale, id);
+    shell_note(&tale->shell, id, "off");
 }
 
 void tale_wipe(struct tale *tale, uint32_t id)
 {
-    struct tale_node *node = &tale->nodes[id];
     tale_power(tale, id);
-    node->epochs = (struct zab_epochs){0};
-    node->log.count = node->durable = node->base = node->purged = 0;
-    node->restored = node->least_to_lead = 0;
-    node->incarnation++;
-}
-
-static uint32_t new_value(struct tale *tale, const char *text, uint64_t zxid, uint32_t by)
-{
-    if (tale->value_count == tale->value_capacity)
-        tale->values = realloc(tale->values, (tale->value_capacity *= 2) * sizeof *tale->values);
-    assert(tale->values != NULL);
-    struct tale_value *value = &tale->values[tale->value_count];
-    *value = (struct tale_value){.zxid = zxid, .by = by};
-    snprintf(value->text, sizeof value->text, "%s", text);
-    return (uint32_t)tale->value_count++;
+    shell_replace_disk(&tale->shell.nodes[id]);
 }
 
 void tale_found(struct tale *tale, uint32_t id, uint64_t zxid)
 {
-    struct tale_node *node = &tale->nodes[id];
-    uint32_t value = 0;
-    while (value < tale->value_count && tale->values[value].zxid != zxid)
-        value++;
-    if (value == tale->value_count)
-        value = new_value(tale, "old", zxid, 0);
-    tale_list_add(&node->log, (struct tale_entry){.zxid = zxid, .value = value});
-    node->durable = node->log.count;
+    struct shell_disk *disk = &tale->shell.nodes[id].disk;
+    disk->log = logs_append(&tale->shell.logs, disk->log, (struct logs_content){.zxid = zxid, .text = "old"});
+    disk->durable = disk->log;
 }
 
-static int propose(struct tale *tale, uint32_t id, const char *text, uint32_t voters)
+static int propose(struct tale *tale, uint32_t id, struct logs_content content)
 {
-    struct tale_node *node = &tale->nodes[id];
-    uint64_t zxid = 0;
-    int64_t stamp = 0;
-    int code = zab_propose(node->zab, (struct zab_clocks){0}, &zxid, &stamp);
-    if (code != ERR_OK)
-        return code;
-    const uint32_t value = new_value(tale, text, zxid, id);
-    tale->values[value].voters = voters;
-    tale_append(tale, node, (struct tale_entry){.zxid = zxid, .value = value});
-    tale_step(tale, node, (struct zab_event){.kind = ZAB_HEARD, .peer = id == 1 ? 2 : 1}); /* feeds it to all */
-    tale_sync(tale, node);
-    return ERR_OK;
+    const int code = shell_propose(&tale->shell, &tale->shell.nodes[id], content);
+    follow_up(tale, id);
+    return code;
 }
 
 int tale_propose(struct tale *tale, uint32_t id, const char *text)
 {
-    return propose(tale, id, text, 0);
+    struct logs_content content = {.kind = ENTRY_WRITE};
+    snprintf(content.text, sizeof content.text, "%s", text);
+    return propose(tale, id, content);
 }
 
 int tale_propose_voters(struct tale *tale, uint32_t id, uint32_t voters)
 {
-    return propose(tale, id, "voters", voters);
+    struct logs_content content = {.kind = ENTRY_LIST, .text = "voters", .members.voters = first_ids(voters)};
+    memset(content.members.disks, ANY_DISK, sizeof content.members.disks);
+    return propose(tale, id, content);
 }
 
 void tale_barrier(struct tale *tale, uint32_t id)
 {
-    struct tale_node *node = &tale->nodes[id];
-    for (uint64_t token = 0; token < sizeof node->barriers / sizeof *node->barriers; token++) {
-        if (node->barriers[token].waiting)
-            continue;
-        node->barriers[token] =
-            (struct tale_barrier){.waiting = true, .committed = tale_list_zxid(&tale->truth, tale->truth.count)};
-        tale_step(tale, node, (struct zab_event){.kind = ZAB_BARRIER, .token = token});
-        return;
-    }
+    shell_ask(&tale->shell, &tale->shell.nodes[id]);
 }
 
 void tale_purge(struct tale *tale, uint32_t id)
 {
-    struct tale_node *node = &tale->nodes[id];
-    if (node->applied <= node->base)
+    struct shell_node *node = &tale->shell.nodes[id];
+    const uint32_t applied = node->memory.applied;
+    if (!shell_can_snapshot(&tale->shell, node))
         return;
-    node->base = node->applied;
-    node->purged = tale->fixed ? node->base : node->purged + tale_draw(tale, node->base - node->purged + 1);
-    for (uint32_t peer = 1; peer <= tale->members; peer++)
-        if (node->feeding[peer] && node->fed[peer] < node->purged)
-            tale_drop(tale, id, peer);
-    tale_step(tale, node, (struct zab_event){.kind = ZAB_PURGED, .zxid = tale_list_zxid(&node->log, node->purged)});
+    shell_snapshot(&tale->shell, node, tale->fixed ? applied : draw_log(tale, node->disk.purged, applied));
+    follow_up(tale, id);
 }
 
 void tale_full(struct tale *tale, uint32_t id, bool full)
 {
-    struct tale_node *node = &tale->nodes[id];
-    node->full = full;
-    if (!full && node->zab != NULL)
-        tale_step(tale, node, (struct zab_event){.kind = ZAB_SPACE});
+    tale->hosts[id].full = full;
+    if (full)
+        return;
+    shell_free_disk(&tale->shell, &tale->shell.nodes[id]);
+    follow_up(tale, id);
 }
 
 /* --- time --- */
 
-enum what { NOTHING, LINK, PACKET, SYNC, SNAPSHOT, TICK };
+enum what { NOTHING, LINK, PACKET, SYNC, TICK };
 
 struct next {
     enum what what;
@@ -239,70 +214,73 @@ static void consider(struct next *next, enum what what, uint64_t at_ms, uint32_t
         *next = (struct next){.what = what, .at_ms = at_ms, .a = a, .b = b};
 }
 
-static bool runs(const struct tale_node *node)
+static bool runs(const struct tale *tale, uint32_t id)
 {
-    return node->zab != NULL && !node->frozen;
+    return tale->shell.nodes[id].zab != NULL && !tale->hosts[id].frozen;
 }
 
 /* Packets come before ticks of the same time: a replica hears what has arrived before it judges who is silent. */
 static struct next find_next(struct tale *tale)
 {
     struct next next = {0};
-    for (uint32_t a = 1; a <= tale->members; a++)
-        for (uint32_t b = 1; b <= tale->members; b++) {
+    FOR_IDS (&tale->shell, a)
+        FOR_IDS (&tale->shell, b) {
             const struct tale_pipe *pipe = &tale->pipes[a][b];
-            const struct tale_node *to = &tale->nodes[b];
-            if (a < b && tale->links[a][b].up_ms != 0 && runs(&tale->nodes[a]) && runs(to))
+            if (a < b && tale->links[a][b].up_ms != 0 && runs(tale, a) && runs(tale, b))
                 consider(&next, LINK, tale->links[a][b].up_ms, a, b);
-            if (pipe->first != NULL && !pipe->clogged && runs(to) && !(to->snapshot != NULL && to->snapshot_from == a))
+            if (pipe->first != NULL && !pipe->clogged && runs(tale, b))
                 consider(&next, PACKET, pipe->first->due_ms, a, b);
         }
-    for (uint32_t id = 1; id <= tale->members; id++) {
-        const struct tale_node *node = &tale->nodes[id];
-        if (!runs(node))
+    FOR_IDS (&tale->shell, id) {
+        if (!runs(tale, id))
             continue;
-        if (node->sync_ms != 0)
-            consider(&next, SYNC, node->sync_ms, id, 0);
-        if (node->snapshot != NULL)
-            consider(&next, SNAPSHOT, node->snapshot_ms, id, 0);
-        if (zab_deadline(node->zab) != UINT64_MAX)
-            consider(&next, TICK, zab_deadline(node->zab), id, 0);
+        const uint64_t deadline_ms = zab_deadline(tale->shell.nodes[id].zab);
+        if (tale->hosts[id].sync_ends_ms != 0)
+            consider(&next, SYNC, tale->hosts[id].sync_ends_ms, id, 0);
+        if (deadline_ms != UINT64_MAX)
+            consider(&next, TICK, deadline_ms, id, 0);
     }
     return next;
 }
 
+static void end_sync(struct tale *tale, uint32_t id)
+{
+    struct tale_host *host = &tale->hosts[id];
+    host->sync_ends_ms = 0;
+    if (host->full)
+        shell_fill_disk(&tale->shell, &tale->shell.nodes[id]);
+    else
+        shell_synced(&tale->shell, &tale->shell.nodes[id], host->syncing, tale->commits_early);
+    follow_up(tale, id);
+}
+
 bool tale_next(struct tale *tale, uint64_t until_ms)
 {
+    struct shell *shell = &tale->shell;
     struct next next = find_next(tale);
     if (next.what == NOTHING || next.at_ms > until_ms) {
-        tale->now_ms = until_ms > tale->now_ms ? until_ms : tale->now_ms;
+        shell->now_ms = until_ms > shell->now_ms ? until_ms : shell->now_ms;
         return false;
     }
-    if (next.at_ms > tale->now_ms)
-        tale->now_ms = next.at_ms;
-    tale->counts.steps++;
+    if (next.at_ms > shell->now_ms)
+        shell->now_ms = next.at_ms;
     if (next.what == LINK) {
-        struct tale_link *link = tale_link_of(tale, next.a, next.b);
-        link->up_ms = 0;
-        link->up = true;
-        tale_step(tale, &tale->nodes[next.a], (struct zab_event){.kind = ZAB_LINK_UP, .peer = next.b});
-        tale_step(tale, &tale->nodes[next.b], (struct zab_event){.kind = ZAB_LINK_UP, .peer = next.a});
+        tale_link_up(tale, next.a, next.b);
     } else if (next.what == PACKET) {
         tale_receive(tale, next.a, next.b);
     } else if (next.what == SYNC) {
-        tale_sync_done(tale, &tale->nodes[next.a]);
-    } else if (next.what == SNAPSHOT) {
-        tale_snapshot_done(tale, &tale->nodes[next.a]);
+        end_sync(tale, next.a);
     } else {
-        tale_step(tale, &tale->nodes[next.a], (struct zab_event){.kind = ZAB_TICK});
+        shell_step(shell, &shell->nodes[next.a], (struct zab_event){.kind = ZAB_TICK});
+        follow_up(tale, next.a);
     }
     return true;
 }
 
 void tale_run(struct tale *tale, uint64_t ms)
 {
-    uint64_t until_ms = tale->now_ms + ms;
-    while (tale->wrong[0] == '\0' && tale_next(tale, until_ms))
+    uint64_t until_ms = tale->shell.now_ms + ms;
+    while (tale->shell.wrong[0] == '\0' && tale_next(tale, until_ms))
         ;
 }
 
@@ -311,13 +289,11 @@ void tale_run(struct tale *tale, uint64_t ms)
 uint32_t tale_leader(const struct tale *tale)
 {
     uint32_t leader = 0, epoch = 0;
-    for (uint32_t id = 1; id <= tale->members; id++) {
-        const struct zab *zab = tale->nodes[id].zab;
-        if (zab == NULL || tale->nodes[id].frozen || zab_role(zab) != ZAB_LEADING || zab_phase(zab) != ZAB_BROADCAST)
-            continue;
-        if (zab_epoch(zab) > epoch) {
+    FOR_IDS (&tale->shell, id) {
+        const struct shell_node *node = &tale->shell.nodes[id];
+        if (runs(tale, id) && shell_leads(node) && zab_epoch(node->zab) > epoch) {
             leader = id;
-            epoch = zab_epoch(zab);
+            epoch = zab_epoch(node->zab);
         }
     }
     return leader;
@@ -325,16 +301,16 @@ uint32_t tale_leader(const struct tale *tale)
 
 bool tale_settled(const struct tale *tale)
 {
-    uint32_t leader = tale_leader(tale);
+    const uint32_t leader = tale_leader(tale), applied = tale->shell.past.applied;
     if (leader == 0)
         return false;
-    for (uint32_t id = 1; id <= tale->members; id++) {
-        const struct tale_node *node = &tale->nodes[id];
-        if (node->zab == NULL || node->frozen)
+    FOR_IDS (&tale->shell, id) {
+        const struct shell_node *node = &tale->shell.nodes[id];
+        if (!runs(tale, id))
             continue;
         if (zab_phase(node->zab) != ZAB_BROADCAST || zab_leader(node->zab) != leader)
             return false;
-        if (node->applied != tale->truth.count || node->log.count != node->applied || !zab_voter(node->zab))
+        if (node->memory.applied != applied || node->disk.log != applied || !zab_voter(node->zab))
             return false;
     }
     return true;

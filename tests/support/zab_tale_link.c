@@ -1,20 +1,10 @@
 /* zab_tale_link.c - see zab_tale.h: links between replicas, FIFO while they last. */
-#include <assert.h>
-#include <stdlib.h>
-
+#include "proto/base/memory.h"
 #include "tests/support/zab_tale.h"
 
-struct tale_link *tale_link_of(struct tale *tale, uint32_t a, uint32_t b)
+static struct tale_link *link_of(struct tale *tale, uint32_t a, uint32_t b)
 {
     return a < b ? &tale->links[a][b] : &tale->links[b][a];
-}
-
-void tale_packet_free(struct tale_packet *packet)
-{
-    if (packet == NULL)
-        return;
-    free(packet->list.list);
-    free(packet);
 }
 
 void tale_pipe_clear(struct tale_pipe *pipe)
@@ -22,74 +12,75 @@ void tale_pipe_clear(struct tale_pipe *pipe)
     while (pipe->first != NULL) {
         struct tale_packet *packet = pipe->first;
         pipe->first = packet->next;
-        tale_packet_free(packet);
+        free(packet);
     }
     pipe->last = NULL;
 }
 
 static void close_link(struct tale *tale, uint32_t a, uint32_t b)
 {
-    struct tale_link *link = tale_link_of(tale, a, b);
+    struct tale_link *link = link_of(tale, a, b);
     link->up = false;
     link->up_ms = 0;
-    for (int i = 0; i < 2; i++) {
-        struct tale_node *node = &tale->nodes[i == 0 ? a : b];
-        uint32_t other = i == 0 ? b : a;
-        node->feeding[other] = false;
-        if (node->snapshot != NULL && node->snapshot_from == other) {
-            tale_packet_free(node->snapshot); /* came over a link that is gone */
-            node->snapshot = NULL;
-        }
-        tale_pipe_clear(&tale->pipes[node->id][other]);
-    }
+    tale_pipe_clear(&tale->pipes[a][b]);
+    tale_pipe_clear(&tale->pipes[b][a]);
 }
 
 void tale_link_open(struct tale *tale, uint32_t a, uint32_t b)
 {
-    struct tale_link *link = tale_link_of(tale, a, b);
-    if (tale->nodes[a].zab == NULL || tale->nodes[b].zab == NULL || link->blocked)
+    struct tale_link *link = link_of(tale, a, b);
+    if (tale->shell.nodes[a].zab == NULL || tale->shell.nodes[b].zab == NULL || link->blocked)
         return;
     close_link(tale, a, b);
-    link->up_ms = tale->now_ms + 2 + (tale->fixed ? 0 : tale_draw(tale, 15));
+    link->up_ms = tale->shell.now_ms + 2 + (tale->fixed ? 0 : tale_draw(tale, 15));
+}
+
+static void greet(struct tale *tale, uint32_t from, uint32_t to)
+{
+    tale_deliver(tale, from, to,
+                 &(struct shell_packet){.kind = PACKET_LINK_UP, .log = tale->shell.nodes[from].disk.number});
+}
+
+void tale_link_up(struct tale *tale, uint32_t a, uint32_t b)
+{
+    struct tale_link *link = link_of(tale, a, b);
+    link->up_ms = 0;
+    link->up = true;
+    greet(tale, b, a);
+    greet(tale, a, b);
 }
 
 /* A replica is told that its link is down; by chance it is not, and learns of it when the link is up again. */
 static void tell_down(struct tale *tale, uint32_t id, uint32_t peer)
 {
-    struct tale_node *node = &tale->nodes[id];
-    if (node->zab != NULL && !node->frozen && (tale->fixed || tale_draw(tale, 2) == 0))
-        tale_step(tale, node, (struct zab_event){.kind = ZAB_LINK_DOWN, .peer = peer});
+    if (tale->shell.nodes[id].zab != NULL && !tale->hosts[id].frozen && (tale->fixed || tale_draw(tale, 2) == 0))
+        tale_deliver(tale, peer, id, &(struct shell_packet){.kind = PACKET_LINK_DOWN});
 }
 
 void tale_unlink_all(struct tale *tale, uint32_t id)
 {
-    for (uint32_t other = 1; other <= tale->members; other++) {
-        if (other == id || !tale_link_of(tale, id, other)->up) {
-            if (other != id)
-                close_link(tale, id, other);
+    FOR_IDS (&tale->shell, other) {
+        if (other == id)
             continue;
-        }
+        const bool was_up = link_of(tale, id, other)->up;
         close_link(tale, id, other);
-        tell_down(tale, other, id);
+        if (was_up)
+            tell_down(tale, other, id);
     }
 }
 
 void tale_reset(struct tale *tale, uint32_t a, uint32_t b)
 {
-    if (!tale_link_of(tale, a, b)->up)
+    if (!link_of(tale, a, b)->up)
         return;
-    tale->counts.resets++;
-    close_link(tale, a, b);
-    tale_link_open(tale, a, b);
-    tell_down(tale, a, b);
+    tale_drop(tale, b, a);
     tell_down(tale, b, a);
 }
 
 void tale_drop(struct tale *tale, uint32_t from, uint32_t peer)
 {
-    if (!tale_link_of(tale, from, peer)->up)
+    if (!link_of(tale, from, peer)->up)
         return;
-    tale->counts.resets++;
     close_link(tale, from, peer);
     tale_link_open(tale, from, peer);
     tell_down(tale, peer, from);
@@ -97,7 +88,7 @@ void tale_drop(struct tale *tale, uint32_t from, uint32_t peer)
 
 void tale_block(struct tale *tale, uint32_t a, uint32_t b, bool blocked)
 {
-    struct tale_link *link = tale_link_of(tale, a, b);
+    struct tale_link *link = link_of(tale, a, b);
     if (link->blocked == blocked)
         return;
     link->blocked = blocked;
@@ -107,66 +98,59 @@ void tale_block(struct tale *tale, uint32_t a, uint32_t b, bool blocked)
         tale_link_open(tale, a, b);
 }
 
-static struct tale_packet *copy_of(const struct tale_packet *packet)
-{
-    struct tale_packet *copy = malloc(sizeof *copy);
-    assert(copy != NULL);
-    *copy = *packet;
-    copy->list = (struct tale_list){0};
-    for (size_t i = 0; i < packet->list.count; i++)
-        tale_list_add(&copy->list, packet->list.list[i]);
-    return copy;
-}
-
 /* Of what has been sent, now and then. */
-static void keep_stale(struct tale *tale, struct tale_pipe *pipe, const struct tale_packet *packet)
+static void keep_stale(struct tale *tale, struct tale_pipe *pipe, const struct shell_packet *packet)
 {
-    if (pipe->stale != NULL && (tale->fixed || tale_draw(tale, 4) != 0))
-        return;
-    tale_packet_free(pipe->stale);
-    pipe->stale = copy_of(packet);
+    if (pipe->stale.log == 0 || (!tale->fixed && tale_draw(tale, 4) == 0))
+        pipe->stale = *packet;
 }
 
 void tale_replay(struct tale *tale, uint32_t from, uint32_t to)
 {
-    struct tale_packet *stale = tale->pipes[from][to].stale;
-    if (stale == NULL)
-        return;
-    tale->pipes[from][to].stale = NULL;
-    tale_send(tale, from, to, *stale);
-    free(stale);
+    const struct shell_packet stale = tale->pipes[from][to].stale;
+    tale->pipes[from][to].stale.log = 0;
+    if (stale.log != 0)
+        tale_send(tale, from, to, &stale);
 }
 
-void tale_send(struct tale *tale, uint32_t from, uint32_t to, struct tale_packet packet)
+static uint64_t draw_delay_ms(struct tale *tale)
+{
+    if (tale->fixed)
+        return 1 + tale->distance_ms;
+    return tale_draw(tale, 30) == 0 ? tale_draw(tale, 60) : tale_draw(tale, 4);
+}
+
+void tale_send(struct tale *tale, uint32_t from, uint32_t to, const struct shell_packet *packet)
 {
     struct tale_pipe *pipe = &tale->pipes[from][to];
-    struct tale_packet *copy = malloc(sizeof *copy);
-    if (!tale_link_of(tale, from, to)->up) { /* the sender has not heard of it yet */
-        free(copy);
-        free(packet.list.list);
+    if (!link_of(tale, from, to)->up) /* the sender has not heard of it yet */
         return;
-    }
-    assert(copy != NULL);
-    *copy = packet;
-    if (packet.list.count > 0 && packet.kind == PACKET_ZAB)
-        keep_stale(tale, pipe, &packet);
-    copy->next = NULL;
-    copy->due_ms = tale->now_ms + tale_delay(tale);
-    if (pipe->last != NULL && copy->due_ms < pipe->last->due_ms)
-        copy->due_ms = pipe->last->due_ms;
+    if (packet->kind == PACKET_ZAB && packet->message.kind == ZAB_ENTRIES)
+        keep_stale(tale, pipe, packet);
+    struct tale_packet *sent = mem_alloc(sizeof *sent);
+    *sent = (struct tale_packet){.due_ms = tale->shell.now_ms + draw_delay_ms(tale), .content = *packet};
+    if (pipe->last != NULL && sent->due_ms < pipe->last->due_ms)
+        sent->due_ms = pipe->last->due_ms;
     if (pipe->last != NULL)
-        pipe->last->next = copy;
+        pipe->last->next = sent;
     else
-        pipe->first = copy;
-    pipe->last = copy;
+        pipe->first = sent;
+    pipe->last = sent;
 }
 
+/* The receiver needs some time to write a snapshot. The later packets of that link wait meanwhile. */
 void tale_receive(struct tale *tale, uint32_t from, uint32_t to)
 {
     struct tale_pipe *pipe = &tale->pipes[from][to];
     struct tale_packet *packet = pipe->first;
+    if (packet->content.kind == PACKET_SNAPSHOT_END && !packet->is_written) {
+        packet->is_written = true;
+        packet->due_ms = tale->shell.now_ms + 5 + (tale->fixed ? 0 : tale_draw(tale, 60));
+        return;
+    }
     pipe->first = packet->next;
     if (pipe->first == NULL)
         pipe->last = NULL;
-    tale_receive_kept(tale, &tale->nodes[to], from, packet);
+    tale_deliver(tale, from, to, &packet->content);
+    free(packet);
 }

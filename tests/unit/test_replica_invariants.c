@@ -31,7 +31,7 @@ static void a_broken_zab_is_found(void **unused)
     assert_int_equal(tale_propose(tale, id, "committed"), ERR_OK);
     tale_run(tale, 1000);
     assert_int_equal(tale_propose(tale, id, "not durable"), ERR_OK);
-    struct zab *leader = tale->nodes[id].zab, *follower = tale->nodes[id % 3 + 1].zab;
+    struct zab *leader = tale->shell.nodes[id].zab, *follower = tale->shell.nodes[id % 3 + 1].zab;
     PLANT("zab->early == 0", follower->early = 1, tale_run(tale, 100));
     PLANT_IN_STEP(leader, "ZAB_ELECTION", leader->phase = ZAB_ELECTION);
     PLANT_IN_STEP(leader, "zab->leader == 0", leader->leader = 0);

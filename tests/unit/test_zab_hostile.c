@@ -55,7 +55,7 @@ static void distort(struct tale *tale, struct zab_message *message)
         message->role = (enum zab_role)tale_draw(tale, 5);
         break;
     case 6:
-        message->vote.leader = (uint32_t)tale_draw(tale, tale->members + 2);
+        message->vote.leader = (uint32_t)tale_draw(tale, tale->shell.members + 2);
         break;
     case 7:
         message->vote.zxid = number(tale, message->vote.zxid);
@@ -82,40 +82,40 @@ static void distort(struct tale *tale, struct zab_message *message)
  * the caller's own decoder sees to that. */
 static void lie(struct tale *tale)
 {
-    uint32_t from = 1 + (uint32_t)tale_draw(tale, tale->members), to = 1 + (uint32_t)tale_draw(tale, tale->members);
-    struct tale_packet packet = {.kind = PACKET_ZAB};
-    if (from == to || tale->nodes[from].zab == NULL || tale->nodes[to].zab == NULL)
+    uint32_t from = 1 + (uint32_t)tale_draw(tale, tale->shell.members),
+             to = 1 + (uint32_t)tale_draw(tale, tale->shell.members);
+    struct shell_packet packet = {.kind = PACKET_ZAB};
+    if (from == to || tale->shell.nodes[from].zab == NULL || tale->shell.nodes[to].zab == NULL)
         return;
     const struct tale_packet *first = tale->pipes[from][to].first;
-    if (first != NULL && first->kind == PACKET_ZAB)
-        packet.message = first->message;
+    if (first != NULL && first->content.kind == PACKET_ZAB)
+        packet.message = first->content.message;
     else
         packet.message = (struct zab_message){.kind = (enum zab_message_kind)tale_draw(tale, ZAB_PONG + 1),
                                               .voter = true,
                                               .role = ZAB_LOOKING,
-                                              .epoch = zab_epoch(tale->nodes[to].zab),
-                                              .zxid = zab_last(tale->nodes[to].zab)};
+                                              .epoch = zab_epoch(tale->shell.nodes[to].zab),
+                                              .zxid = zab_last(tale->shell.nodes[to].zab)};
     for (uint64_t many = 1 + tale_draw(tale, 3); many > 0; many--)
         distort(tale, &packet.message);
-    if (packet.message.kind == ZAB_SYNC && packet.message.sync == ZAB_SNAP)
-        return; /* what comes after it is the caller's to check */
     if (packet.message.kind == ZAB_ENTRIES) {
         packet.message.count = 1 + (uint32_t)tale_draw(tale, 3);
         packet.message.last = packet.message.first + packet.message.count - 1;
         for (uint32_t i = 0; i < packet.message.count; i++)
-            tale_list_add(&packet.list, (struct tale_entry){.zxid = packet.message.first + i, .value = 0});
+            packet.log =
+                logs_append(&tale->shell.logs, packet.log, (struct logs_content){.zxid = packet.message.first + i});
     }
-    tale_send(tale, from, to, packet);
+    tale_send(tale, from, to, &packet);
 }
 
 static void play(uint64_t seed, uint64_t *fatal)
 {
-    struct tale *tale = tale_new(3 + 2 * (seed % 2), seed);
-    for (uint32_t id = 1; id <= tale->members; id++)
+    struct tale *tale = tale_new(seed % 2 ? 5 : 3, seed);
+    for (uint32_t id = 1; id <= tale->shell.members; id++)
         tale_start(tale, id);
     for (int i = 0; i < STEPS; i++) {
         uint32_t leader = tale_leader(tale);
-        tale_next(tale, tale->now_ms + 5);
+        tale_next(tale, tale->shell.now_ms + 5);
         if (tale_draw(tale, 10) == 0)
             lie(tale);
         if (leader != 0 && tale_draw(tale, 5) == 0)
@@ -123,9 +123,9 @@ static void play(uint64_t seed, uint64_t *fatal)
         if (tale_draw(tale, 200) == 0)
             tale_reset(tale, 1, 2);
     }
-    *fatal += tale->wrong[0] != '\0'; /* of course: they were lied to */
-    for (uint32_t id = 1; id <= tale->members; id++) {
-        const struct zab *zab = tale->nodes[id].zab;
+    *fatal += tale->shell.wrong[0] != '\0'; /* of course: they were lied to */
+    for (uint32_t id = 1; id <= tale->shell.members; id++) {
+        const struct zab *zab = tale->shell.nodes[id].zab;
         assert_true(zab_committed(zab) <= zab_durable(zab) && zab_durable(zab) <= zab_last(zab));
     }
     tale_free(tale);
@@ -141,39 +141,10 @@ static void lies_end_no_core(void **state)
                   SEEDS, STEPS, (unsigned long long)misled);
 }
 
-/* A core sends no ZAB_UNFEED for a link that has ended. A test replica that fed on would break its core's contract. */
-static void a_feed_that_began_on_a_dead_link_ends(void **state)
-{
-    enum { LEADER = 3, LATE = 1 };
-    struct tale *tale = tale_new(3, 1);
-    struct tale_node *leader = &tale->nodes[LEADER];
-    const struct tale_pipe *pipe = &tale->pipes[LATE][LEADER];
-    (void)state;
-    tale->fixed = true;
-    for (uint32_t id = 1; id <= tale->members; id++)
-        tale_start(tale, id);
-    tale_run(tale, 1000);
-    assert_int_equal(tale_leader(tale), LEADER);
-    tale_power(tale, LATE);
-    tale_start(tale, LATE);
-    const uint64_t until_ms = tale->now_ms + 1000;
-    while (pipe->first == NULL || pipe->first->message.kind != ZAB_ACK_EPOCH)
-        assert_true(tale_next(tale, until_ms));
-
-    const struct zab_message acknowledgement = pipe->first->message;
-    tale_block(tale, LATE, LEADER, true);
-    tale_step(tale, leader, (struct zab_event){.kind = ZAB_RECEIVE, .peer = LATE, .message = &acknowledgement});
-    assert_true(leader->feeding[LATE]);
-    tale_step(tale, leader, (struct zab_event){.kind = ZAB_LINK_DOWN, .peer = LATE});
-    assert_false(leader->feeding[LATE]);
-    tale_free(tale);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lies_end_no_core),
-        cmocka_unit_test(a_feed_that_began_on_a_dead_link_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
