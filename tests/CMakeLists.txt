@@ -295,4 +295,5 @@ if(NOT "$ENV{PACT_SOAK}" STREQUAL "")
 endif()
 
 add_subdirectory(bench)
+add_subdirectory(search)
 add_subdirectory(sim)

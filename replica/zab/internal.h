@@ -59,6 +59,7 @@ struct barrier {
     uint64_t token, zxid, ping; /* answered once a quorum has answered this ping */
 };
 
+/* The exhaustive search tells two states apart by the fields that tests/search/saved.c lists. */
 struct zab {
     uint32_t id;
     uint64_t tag;
