@@ -7,6 +7,7 @@
 #            helpers built of tests/mount/*/*.c in $PACT_TESTS
 #   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
 #   sim      tests/sim: whole ensembles in simulated time: seeds, planted bugs, the checkers themselves
+#   search   tests/search: every schedule of the Zab core within bounds
 #   released the programs in PACT_FURTHER_CHECKS
 #   default  what tests/run runs without an option; mount/labels.cmake lists the mount tests among them
 #   timed    the tests with a check that measures time, which tests/run --all runs one at a time
@@ -31,10 +32,16 @@ if(has_gold AND NOT PACT_FUZZ) # of clang's sanitizer it warns
   add_link_options(-fuse-ld=gold)
 endif()
 
+# The exhaustive search needs only the shell around Zab, and spends much of its time there.
+file(GLOB shell_sources CONFIGURE_DEPENDS support/zab_shell*.c support/zab_logs.c)
+add_library(pact_zab_shell STATIC ${shell_sources})
+target_link_libraries(pact_zab_shell PUBLIC pact_zab)
+
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.c)
+list(REMOVE_ITEM support_sources ${shell_sources})
 if(support_sources)
   add_library(pact_test_support STATIC ${support_sources})
-  target_link_libraries(pact_test_support PUBLIC pact_import pact_tar pact_client pact_replica)
+  target_link_libraries(pact_test_support PUBLIC pact_zab_shell pact_import pact_tar pact_client pact_replica)
   if(PACT_SANITIZE STREQUAL thread)
     target_link_options(pact_test_support INTERFACE LINKER:--undefined=syscall) # support/seen_close.c has it
   endif()

@@ -1,13 +1,14 @@
 # The exhaustive search: main.c says how to run it, and searches.c has the bounds.
 # The program has its own build of Zab, with the bugs that can be planted and with all assertions.
-file(GLOB search_sources CONFIGURE_DEPENDS *.c ../support/zab_shell*.c ../support/zab_logs.c ${PROJECT_SOURCE_DIR}/replica/zab/*.c)
+file(GLOB search_sources CONFIGURE_DEPENDS *.c ${PROJECT_SOURCE_DIR}/replica/zab/*.c)
 add_executable(zab_search ${search_sources})
 target_compile_definitions(zab_search PRIVATE PACT_PLANT)
 target_compile_options(zab_search PRIVATE -UPACT_CHECKS -DPACT_CHECKS=1)
 if(CMAKE_BUILD_TYPE MATCHES "^Rel" AND NOT PACT_SANITIZE)
   target_compile_options(zab_search PRIVATE -O2)
+  target_compile_options(pact_zab_shell PRIVATE -O2)
 endif()
-target_link_libraries(zab_search PRIVATE pact_base)
+target_link_libraries(zab_search PRIVATE pact_zab_shell PkgConfig::XXHASH)
 target_link_options(zab_search PRIVATE LINKER:--wrap=__assert_fail)
 
 set(DEFAULT_labels search default)
@@ -22,6 +23,10 @@ foreach(line ${rows})
   set_tests_properties(search.${CMAKE_MATCH_2} PROPERTIES LABELS "${${CMAKE_MATCH_1}_labels}" TIMEOUT 3600
                                                           ENVIRONMENT "${sanitizer_environment}")
 endforeach()
+
+# The sanitizers watch one small search.
+set_property(TEST search.full_disk APPEND PROPERTY LABELS sample essential)
+add_dependencies(sample zab_search)
 
 # A planted bug can end a move by an assertion, which leaks that move's memory.
 if(NOT PACT_SANITIZE)
