@@ -62,13 +62,16 @@ static void warn_of_ignored_list(struct replica *replica)
     roster->list_check = CHECK_NOTHING;
 }
 
-/* While no member has a logged list, --ensemble counts by itself. */
+/* While no member has a logged list, --ensemble counts by itself. A state that lags may have an address
+ * from before a later move. */
 static bool is_adopted(const struct replica *replica)
 {
     uint64_t zxid;
+    if (pipeline_lags(replica))
+        return false;
     if (members_logged(replica, &zxid).len > 0)
         return adopt_is_logged(replica);
-    return !pipeline_lags(replica) && replica->ensemble.roster->received_zxid == 0;
+    return replica->ensemble.roster->received_zxid == 0;
 }
 
 /* A whole list must not act at a later start, when it may be outdated. An address stays wanted until it is logged. */

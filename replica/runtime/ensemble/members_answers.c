@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "proto/base/number.h"
 #include "proto/net/introduction.h"
 #include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/members_switch.h"
@@ -110,16 +111,55 @@ static bool is_outgrown(const struct replica *replica, const struct peer_hello *
            membership_read(hello->list, &members) == ERR_OK && membership_find(&members, replica->id);
 }
 
+/* Finds the entry that names this data directory in the newest list, which may be a peer's. Returns the zxid of that
+ * list, or 0 if there is no such entry. */
+static uint64_t find_listed(const struct replica *replica, uint32_t id, const uint8_t *identity, struct listed *found)
+{
+    const struct roster *roster = replica->ensemble.roster;
+    struct membership members = roster->received;
+    uint64_t zxid;
+    members_logged(replica, &zxid);
+    if (roster->received_zxid > zxid)
+        zxid = roster->received_zxid;
+    else if (!members_now(replica, &members, &zxid))
+        return 0;
+    const struct listed *listed = membership_find(&members, id);
+    if (!listed || !members_names(listed, identity))
+        return 0;
+    *found = *listed;
+    return zxid;
+}
+
 /* Returns whether the peer is a listed member with the listed data directory, wherever it is now. */
 static bool is_listed(const struct replica *replica, const struct peer_hello *hello)
 {
-    struct membership members = replica->ensemble.roster->received;
-    uint64_t zxid;
-    members_logged(replica, &zxid);
-    if (replica->ensemble.roster->received_zxid <= zxid && !members_now(replica, &members, &zxid))
-        return false;
+    struct listed listed;
+    return find_listed(replica, hello->id, hello->identity, &listed) != 0;
+}
+
+/* Returns the peer's address in its own list of members, or zeros. */
+static struct member_place find_recorded_place(const struct peer_hello *hello)
+{
+    struct membership members;
+    if (membership_read(hello->list, &members) != ERR_OK)
+        members_parse(hello->members, &members);
     const struct listed *listed = membership_find(&members, hello->id);
-    return listed && members_names(listed, hello->identity);
+    return listed ? listed->place : (struct member_place){0};
+}
+
+/* A copy has the identity of its original, so Zab would count either as the member. The one that moves asks for the
+ * move until its log has the new list. A log that has passed that list's entry without having the entry shows that the
+ * entry was never committed. A member behind NAT, or one that has moved without --adopt, has the listed address in its
+ * own list. */
+bool members_is_left_behind(const struct replica *replica, const struct member *member, const uint8_t *identity)
+{
+    const struct member_said *said = &member->said;
+    struct listed listed;
+    if (said->adopts)
+        return false;
+    if (find_listed(replica, member->id, identity, &listed) <= number_max(said->last_zxid, said->list_zxid))
+        return false;
+    return !members_is_at(member, &listed.place) && !member_is_same_place(&said->recorded_place, &listed.place);
 }
 
 void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len)
@@ -169,6 +209,7 @@ bool members_greeted(struct replica *replica, struct member *member, const struc
     member->said.last_zxid = hello->last_zxid;
     member->said.recovers = hello->recovers;
     member->said.switched = hello->switched;
+    member->said.recorded_place = find_recorded_place(hello);
     member->said.adopts = find_claim(hello, &member->said.place) && hello->adopts;
     return true;
 }

@@ -134,6 +134,8 @@ static void tend_member(struct replica *replica, size_t index, struct sources *s
     size_t at = 0;
     while (at < count && !members_is_at(member, places[at]))
         at++;
+    if (member->greeted && members_is_left_behind(replica, member, member->identity))
+        ensemble_drop(replica, member, ERR_EXISTS); /* The news of the move has come after the greeting. */
     if (member->greeted && may_stay(member, sources, at < count)) {
         member->leaving_ms = 0;
         member->tried_ms = now_ms;

@@ -142,11 +142,23 @@ static bool votes_alone(const struct replica *replica)
            store_epochs(replica->store).voter;
 }
 
+/* The disk may have the replica's address although the others have recorded a later move, so the replica asks until it
+ * has caught up. It saves the members only then. A missing saved list thus keeps the request alive across a restart,
+ * and `pactctl host move` deletes that list to repeat a request. */
+static bool asks_for_address(const struct replica *replica, const struct replica_options *options)
+{
+    const unsigned pending = replica->ensemble.roster->options;
+    if (!options->adopt || (pending & ASKS_RECOVER) || disk_fact(replica) != HAS_LIST)
+        return false;
+    return (pending & ASKS_ADOPT) || (replica->ensemble.saved && !replica->has_saved_members);
+}
+
 /* An option that has nothing to do now must not act at a later start, which nobody may be watching. */
-static int spend_idle_options(struct replica *replica)
+static int spend_idle_options(struct replica *replica, const struct replica_options *options)
 {
     struct roster *roster = replica->ensemble.roster;
     const enum rule_disk disk = disk_fact(replica);
+    const enum adoption otherwise = asks_for_address(replica, options) ? ADOPTS_ADDRESS : ADOPTS_NOTHING;
     unsigned idle = 0;
     if ((roster->options & ASKS_RECOVER) && (disk == HAS_NOTHING || votes_alone(replica))) {
         report(REPORT_WARN, "--recover is ignored: %s",
@@ -159,7 +171,7 @@ static int spend_idle_options(struct replica *replica)
         idle |= roster->options & ASKS_ADOPT;
     const int code = members_spend(replica, idle);
     if (!(roster->options & ASKS_ADOPT))
-        roster->adoption = ADOPTS_NOTHING;
+        roster->adoption = otherwise;
     return code;
 }
 
@@ -273,7 +285,7 @@ int members_open(struct replica *replica, const struct replica_options *options,
     if (code == ERR_OK)
         code = keep_founders(replica);
     if (code == ERR_OK)
-        code = spend_idle_options(replica);
+        code = spend_idle_options(replica, options);
     if (code != ERR_OK)
         return error_say(code, text, text_len, "%s", store_error(replica->store));
     const struct member_ids kept = store_member_ids(replica->store);

@@ -92,6 +92,11 @@ static int check_hello(const struct replica *replica, const struct member *membe
             hello->id, hello->state_version_min, hello->state_version_max, hello->state_version);
     }
     const int code = other_cluster(replica, hello, text, text_len);
+    if (code == ERR_OK && members_is_left_behind(replica, member, hello->identity))
+        return error_say(ERR_EXISTS, text, text_len,
+                         "replica %u has moved away from %s, and the data there is from before the move. Stop the "
+                         "replica there. To move back, stop the copy, and run pactctl host move or use --adopt",
+                         hello->id, member->address);
     return code == ERR_OK ? switch_check_hello(replica, hello, text, text_len) : code;
 }
 

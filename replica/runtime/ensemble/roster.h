@@ -30,6 +30,9 @@ bool members_await_list(const struct replica *replica);
 void members_greeting(const struct replica *replica, struct peer_hello *hello);
 /* Takes note of a peer's greeting. Returns false if the greeting must not be answered, because the replica ends. */
 bool members_greeted(struct replica *replica, struct member *member, const struct peer_hello *hello);
+/* Returns whether the peer that has greeted on this link is the original of a copy to which its member has moved.
+ * `identity` is that of the peer's data directory. */
+bool members_is_left_behind(const struct replica *replica, const struct member *member, const uint8_t *identity);
 /* Takes an introduction (proto/net/introduction.h). `arg` is the replica. */
 void members_introduced(void *arg, uint32_t id, const void *bytes, size_t len);
 /* Takes note of frames from a replica that is no member here. */

@@ -140,21 +140,33 @@ static const struct member_place *asked_place(struct replica *replica, const str
     return asks ? &member->said.place : NULL;
 }
 
-static bool log_moves(struct replica *replica, struct membership *members)
+/* Takes back one move to a port that another member has. Returns false if there is no such move. */
+static bool cancel_clashing_move(struct membership *wanted, struct membership *logged)
 {
-    bool moved = false;
-    for (size_t i = 0; i < members->count; i++) {
-        struct listed there = members->list[i];
-        const struct member_place *place = asked_place(replica, &there, members->count == 1);
-        if (!place || member_is_same_place(place, &there.place))
-            continue;
-        there.place = *place;
-        if (members_clash(members, &there))
-            continue;
-        members->list[i] = there;
-        moved = true;
+    for (size_t i = 0; i < wanted->count; i++) {
+        if (!has_place(logged, &wanted->list[i]) && members_clash(wanted, &wanted->list[i])) {
+            wanted->list[i] = logged->list[i];
+            return true;
+        }
     }
-    return moved && members_log(replica, members) == ERR_OK;
+    return false;
+}
+
+/* The moves are judged together, because members may have swapped their addresses. */
+static bool log_moves(struct replica *replica, struct membership *logged)
+{
+    struct membership wanted = *logged;
+    for (size_t i = 0; i < wanted.count; i++) {
+        const struct member_place *place = asked_place(replica, &logged->list[i], logged->count == 1);
+        if (place)
+            wanted.list[i].place = *place;
+    }
+    while (cancel_clashing_move(&wanted, logged))
+        continue;
+    for (size_t i = 0; i < wanted.count; i++)
+        if (!has_place(logged, &wanted.list[i]))
+            return members_log(replica, &wanted) == ERR_OK;
+    return false;
 }
 
 /* Founders accept only a peer with their own --ensemble. One of them can move as soon as any list is logged. */

@@ -125,7 +125,8 @@ struct own_report {
 struct member_said {
     uint8_t cluster[CLUSTER_ID_BYTES];
     uint64_t list_zxid, last_zxid;
-    struct member_place place; /* its address on its own command line */
+    struct member_place place;          /* its address on its own command line */
+    struct member_place recorded_place; /* its address in its own list of members */
     bool adopts, recovers;
     struct peer_switch switched;
 };
