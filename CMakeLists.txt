@@ -230,7 +230,7 @@ pact_library(pact_tar fs/pactctl/tar pact_load PkgConfig::DECOMPRESS BZip2::BZip
 pact_library(pact_tool fs/pactctl/tool pact_client pact_job pact_txn PkgConfig::JANSSON)
 pact_library(pact_archive fs/pactctl/archive pact_tool pact_backup pact_import pact_tar)
 pact_library(pact_plan fs/pactctl/apply pact_archive)
-pact_library(pact_commands fs/pactctl/commands pact_tool)
+pact_library(pact_commands fs/pactctl/commands pact_tool pact_backup)
 pact_library(pact_setup fs/pactctl/setup pact_commands pact_archive)
 pact_library(pact_switch fs/pactctl/switch pact_setup)
 

@@ -8,6 +8,7 @@
 #include "proto/base/memory.h"
 #include "proto/codec.h"
 #include "proto/health.h"
+#include "replica/backup/last_copy.h"
 
 static size_t count_reachable(const struct message_status *status)
 {
@@ -59,6 +60,22 @@ static json_t *list_problems(const struct message_status *status, FILE *line)
     return attention;
 }
 
+/* Names the backups of lost writes in `line`, and adds them to `details`. A rollback may be wanted, so such a file does
+ * not make the ensemble unhealthy. */
+static void list_last_copies(struct bytes notice, FILE *line, json_t *details)
+{
+    json_t *copies = json_array();
+    for (struct last_copy_notice copy; last_copy_next(&notice, &copy);) {
+        fputs("; ", line);
+        last_copy_print(line, copy);
+        json_array_append_new(
+            copies, json_pack("{s:I,s:o}", "id", (json_int_t)copy.id, "file", json_text(copy.path.at, copy.path.len)));
+    }
+    if (json_array_size(copies) > 0)
+        json_object_set(details, "last_copies", copies);
+    json_decref(copies);
+}
+
 /* Takes over `details`, the further fields of the JSON. */
 static int tell_health(const struct tool *tool, bool is_healthy, const char *line, json_t *details)
 {
@@ -96,6 +113,7 @@ static int judge_status(const struct tool *tool, const struct message_status *st
     fputs(reason, line);
     json_t *details = works ? describe_ensemble(status, line) : json_object();
     json_t *attention = list_problems(status, line);
+    list_last_copies(status->notice, line, details);
     fclose(line);
     const bool is_healthy = works && !(is_strict && json_array_size(attention) > 0);
     json_object_set_new(details, "failure_tolerance", json_integer(status_failure_tolerance(status)));

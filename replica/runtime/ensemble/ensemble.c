@@ -9,6 +9,7 @@
 #include "proto/base/number.h"
 #include "proto/os/priority.h"
 #include "replica/runtime/ensemble/compare.h"
+#include "replica/runtime/ensemble/members_last_copy.h"
 #include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/history/restore.h"
@@ -296,6 +297,8 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
         leader_queries_led(replica, action->token, action->zxid);
         break;
     case ZAB_FATAL:
+        if (action->code == ERR_CORRUPT)
+            members_keep_last_copy(replica);
         replica_give_up(
             replica, action->code,
             "this replica's history contradicts its leader's: one has committed entries that are not in the "

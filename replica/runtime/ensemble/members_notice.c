@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/runtime/ensemble/members_last_copy.h"
 #include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/leader/members_internal.h"
@@ -134,16 +135,19 @@ static void explain(const struct replica *replica, char *to, size_t to_len)
                     : "Start the members that do not answer: their state is unknown");
 }
 
-/* Reports a notice only if it is the same twice in a row. The reason is that the vote of a newly connected member is
- * not known at once. */
+/* Reports a reason only if it is the same twice in a row, because the vote of a newly connected member is not known at
+ * once. */
 void status_look(struct replica *replica, bool alone)
 {
-    char notice[sizeof replica->ensemble.notice] = "";
+    struct ensemble_part *ensemble = &replica->ensemble;
+    char reason[sizeof ensemble->reason] = "";
     if (alone)
-        explain(replica, notice, sizeof notice);
-    bool same = strcmp(notice, replica->ensemble.notice) == 0;
-    if (*notice && same && !replica->ensemble.noticed)
-        report(REPORT_WARN, "%s", notice);
-    replica->ensemble.noticed = same;
-    memcpy(replica->ensemble.notice, notice, sizeof notice);
+        explain(replica, reason, sizeof reason);
+    bool same = strcmp(reason, ensemble->reason) == 0;
+    if (*reason && same && !ensemble->noticed)
+        report(REPORT_WARN, "%s", reason);
+    ensemble->noticed = same;
+    memcpy(ensemble->reason, reason, sizeof reason);
+    snprintf(ensemble->notice, sizeof ensemble->notice, "%s", *reason ? reason : replica->clocks.notice);
+    members_name_last_copies(replica, ensemble->notice, sizeof ensemble->notice);
 }

@@ -7,6 +7,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/members_last_copy.h"
 #include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster_internal.h"
 #include "replica/runtime/ensemble/start.h"
@@ -36,6 +37,7 @@ void members_free(struct replica *replica)
     restore_free(&replica->ensemble.roster->restore);
     free(replica->ensemble.roster->staged_backup);
     free(replica->ensemble.roster);
+    free(replica->ensemble.last_copy);
 }
 
 /* --- the facts --- */
@@ -273,6 +275,7 @@ static int found(struct replica *replica, char *text, size_t text_len)
 int members_open(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
 {
     struct roster *roster = replica->ensemble.roster;
+    members_find_last_copy(replica);
     int code = take_options(replica, options);
     const bool takes_over = code == ERR_OK && next_step(replica) == STEP_TAKE_OVER;
     if (takes_over)
@@ -434,5 +437,6 @@ void members_tick(struct replica *replica, uint64_t now_ms)
         replica->ensemble.roster->staged_backup = NULL;
     }
     adopt_tick(replica);
+    members_check_last_copy(replica, now_ms);
     members_follow(replica, now_ms);
 }

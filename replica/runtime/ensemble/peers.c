@@ -11,6 +11,7 @@
 #include "proto/net/introduction.h"
 #include "replica/runtime/ensemble/compare.h"
 #include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/ensemble/members_last_copy.h"
 #include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster.h"
 #include "replica/runtime/leader/leader_query.h"
@@ -253,7 +254,7 @@ void peers_send_status(struct replica *replica)
     struct buffer encoded = {0};
     const bool older = attach_clients_version(replica) != 0, changes = replica->full || older;
     const bool tells = replica_leads(replica) || !replica->serving || changes || replica->ensemble.reported_full ||
-                       replica->ensemble.reported_clients;
+                       replica->ensemble.reported_clients || replica->ensemble.last_copy;
     replica->ensemble.reported_full = replica->full;
     replica->ensemble.reported_clients = older;
     if (!tells || replica->ensemble.member_count == 0)
@@ -296,6 +297,7 @@ static void hear_own(struct member *from, const struct message_status *status)
             continue;
         from->report = (struct own_report){.at_ms = clock_ms(), .zxid = own->zxid};
         snprintf(from->report.role, sizeof from->report.role, "%.*s", (int)own->role.len, (const char *)own->role.at);
+        members_hear_last_copy(from, status->notice);
         from->full = bytes_are(own->role, "full");
         from->clients_version = own->clients_version;
         from->own_slow = own->slow;

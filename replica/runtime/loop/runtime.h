@@ -119,6 +119,7 @@ struct own_report {
     uint64_t at_ms; /* 0 if there is no report */
     uint64_t zxid;
     char role[16];
+    char last_copy[LIMIT_TEXT_BYTES]; /* the path of its last copy (members_last_copy.h), or empty */
 };
 
 /* What a member said of itself in its last greeting (struct peer_hello). */
@@ -319,8 +320,11 @@ struct ensemble_part {
     uint64_t low_priority_until_ms;         /* when its lowered priority ends at the latest; 0 if it is not lowered */
     uint64_t alone_ms;                      /* since when it has not been serving */
     struct zk_seat seat;                    /* from the journal of a switch from ZooKeeper, or zeros */
-    char notice[512];                       /* why no leader can be elected, as of the last check; or empty */
+    char reason[512];                       /* why no leader can be elected, as of the last check; or empty */
     bool noticed;                           /* The check before that found the same reason. */
+    char notice[LIMIT_TEXT_BYTES];          /* for the status, as of the last check; or empty */
+    char *last_copy;                        /* the path of that file (members_last_copy.h); owned; NULL: none */
+    uint64_t last_copy_due_ms;              /* when to check that the file still exists */
     struct slow_parts slow;
     uint32_t told_slow; /* enum member_slow of this replica, as the leader last reported it */
     struct compare_marks marks;
