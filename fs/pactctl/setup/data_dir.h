@@ -25,6 +25,9 @@ bool is_store_file(const char *name);
 int data_dir_open(struct data_dir *data, const char *path);
 /* Returns whether a replica has locked the directory. */
 bool data_dir_is_in_use(const struct data_dir *data);
+/* Returns whether the replica has ended because its ensemble has gone on without this data. That stays true if
+ * data_dir_set_aside is interrupted. */
+bool data_dir_is_superseded(const struct data_dir *data);
 /* Sends SIGTERM to a replica that uses the directory, waits for its exit, and keeps other replicas out. */
 int data_dir_lock(struct data_dir *data);
 /* Moves the replica's files to a new subdirectory former-TIME, if there are any. It also finishes a move that was

@@ -293,6 +293,16 @@ static int register_replica(struct join *join)
     return replica_config_stage(&join->host.dir, replica, &join->members);
 }
 
+/* Any other data stays, because the command may be a repetition, and the cluster may need this member's vote. */
+static int set_superseded_data_aside(const struct replica_config *replica)
+{
+    struct data_dir data;
+    const int code = data_dir_open(&data, replica->data);
+    const bool is_superseded = code == EXIT_DONE && data_dir_is_superseded(&data);
+    data_dir_close(&data);
+    return is_superseded ? set_old_data_aside(replica) : code;
+}
+
 /* Checks a replica that is configured already. */
 static int check_registered(struct join *join)
 {
@@ -307,7 +317,7 @@ static int check_registered(struct join *join)
         (join->members.count > 0 && membership_find(&join->members, replica->id) == NULL))
         return fail("replica %u is no longer a member; to join anew, stop it and delete %s and its data in %s",
                     replica->id, join->host.dir.files[FILE_PACTD_CONF].path, replica->data);
-    return EXIT_DONE;
+    return join->replaced != 0 ? set_superseded_data_aside(replica) : EXIT_DONE;
 }
 
 static int enter_replica(struct join *join)
