@@ -153,9 +153,12 @@ static void tend_member(struct replica *replica, size_t index, struct sources *s
         return;
     }
     const size_t next = is_tried && member->tried_ms != 0 && at + 1 < count ? at + 1 : 0;
+    const bool was_left_behind = member->refused == ERR_EXISTS;
     remove_member(replica, index);
     if (count > 0)
         add_member(replica, id, places[next], now_ms);
+    if (was_left_behind && peers_find(replica, id)) /* The refusal is not reported at each round of the addresses. */
+        peers_find(replica, id)->refused = ERR_EXISTS;
 }
 
 static void add_members(struct replica *replica, struct sources *sources, uint64_t now_ms)

@@ -9,6 +9,7 @@
  *   members_notes.c    which options have acted
  *   members_recover.c  --recover
  *   members_links.c    where the links to the others go
+ *   members_last_copy.c  the backup of writes that the leader lacks
  *   members_notice.c   says why nobody leads */
 #ifndef PACT_MEMBERS_INTERNAL_H
 #define PACT_MEMBERS_INTERNAL_H
