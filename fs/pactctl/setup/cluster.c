@@ -3,9 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/codec.h"
-
-enum { ANSWER_MS = 3000 };
+#include "fs/pactctl/setup/inquiry.h"
 
 static void take_members(const struct message_status *status, struct cluster *cluster)
 {
@@ -61,16 +59,10 @@ static enum replica_answer answer_of(const struct message_status *status)
 
 enum replica_answer cluster_ask_replica(const struct tool *tool, const char *address, uint32_t id)
 {
-    char text[PATH_MAX];
-    struct buffer reply = {0};
-    struct message message;
-    struct arena *arena = arena_new();
-    enum replica_answer answer = REPLICA_SILENT;
-    if (client_status(address, &tool->keys, ANSWER_MS, &reply, text, sizeof text) == ERR_OK &&
-        decode_message((struct bytes){reply.at, reply.len}, arena, &message) == ERR_OK &&
-        message.kind == MESSAGE_STATUS_REPLY && message.status.replica == id)
-        answer = answer_of(&message.status);
-    arena_free(arena);
-    buffer_free(&reply);
+    struct inquiry inquiry;
+    inquiry_begin(&inquiry, address, &tool->keys, INQUIRY_MS);
+    const bool is_replica = inquiry_await(&inquiry) && inquiry.status.replica == id;
+    const enum replica_answer answer = is_replica ? answer_of(&inquiry.status) : REPLICA_SILENT;
+    inquiry_free(&inquiry);
     return answer;
 }

@@ -19,10 +19,9 @@ static const struct {
     const char *name;
     mode_t mode;
 } files[CONFIG_FILES] = {
-    [FILE_REPLICA_KEY] = {"replica.key", 0600},
-    [FILE_MOUNT_KEY] = {"mount.key", 0600},
-    [FILE_PACTD_CONF] = {"pactd.conf", 0644},
-    [FILE_SERVERS] = {"servers", 0644},
+    [FILE_REPLICA_KEY] = {"replica.key", 0600}, [FILE_MOUNT_KEY] = {"mount.key", 0600},
+    [FILE_PACTD_CONF] = {"pactd.conf", 0644},   [FILE_SERVERS] = {"servers", 0644},
+    [FILE_RENUMBERED] = {"renumbered", 0644},   [FILE_FORMER_CONF] = {"pactd.conf.former", 0600},
 };
 
 static int fail_errno(const char *path)
@@ -138,6 +137,7 @@ int config_dir_open(struct config_dir *dir, const char *path)
     dir->is_default = fstat(fd, &own) == 0 && stat(DEFAULT_CONFIG_DIR, &standard) == 0 &&
                       own.st_dev == standard.st_dev && own.st_ino == standard.st_ino;
     discard(dir, STAGING);
+    dir->has_finished_commit = faccessat(fd, STAGED, F_OK, 0) == 0;
     code = finish_commit(dir);
     return code == EXIT_DONE ? read_old_files(dir) : code;
 }

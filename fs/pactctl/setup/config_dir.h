@@ -13,14 +13,23 @@
 
 #define CONFIG_INVITED "invited" /* the subdirectory with the keys of `invite --grant` */
 
-enum config_file { FILE_REPLICA_KEY, FILE_MOUNT_KEY, FILE_PACTD_CONF, FILE_SERVERS, CONFIG_FILES };
+enum config_file {
+    FILE_REPLICA_KEY,
+    FILE_MOUNT_KEY,
+    FILE_PACTD_CONF,
+    FILE_SERVERS,
+    FILE_RENUMBERED,  /* see renumbering.h */
+    FILE_FORMER_CONF, /* pactd.conf from before an unfinished `host configure` */
+    CONFIG_FILES
+};
 
 struct config_dir {
-    char *path;      /* absolute */
-    bool is_default; /* It is /etc/pactfs, which the units read. */
-    int fd;          /* locked with flock, or -1 */
-    char *created;   /* the outermost directory that config_dir_open has created, or NULL */
-    char *staging;   /* the path of .staging */
+    char *path;               /* absolute */
+    bool is_default;          /* It is /etc/pactfs, which the units read. */
+    int fd;                   /* locked with flock, or -1 */
+    char *created;            /* the outermost directory that config_dir_open has created, or NULL */
+    char *staging;            /* the path of .staging */
+    bool has_finished_commit; /* config_dir_open has moved files of an interrupted command into place. */
     struct {
         char *path;
         char *old;   /* the text before the commit; NULL if the file did not exist */

@@ -1,5 +1,7 @@
 #include "fs/pactctl/setup/host_configure.h"
 
+#include <unistd.h>
+
 #include "fs/pactctl/setup/config_check.h"
 #include "fs/pactctl/setup/host_upgrade.h"
 #include "fs/pactctl/setup/overrides.h"
@@ -38,17 +40,33 @@ static int restart_and_await(struct host *host, uint64_t patience_ms)
     return code == EXIT_DONE ? host_await_own_member(host, patience_ms) : code;
 }
 
+/* The file of the former settings exists from the commit until the replica runs with either text. So the next command
+ * can finish one that was killed. */
+static void forget_former(const struct host *host)
+{
+    unlink(host->dir.files[FILE_FORMER_CONF].path);
+}
+
+static int take_back(struct host *host, const char *former, uint64_t patience_ms)
+{
+    if (write_config(host, former) != EXIT_DONE)
+        return fail("the replica has not become healthy with the new settings; run the command again");
+    restart_and_await(host, patience_ms);
+    forget_former(host);
+    return fail("the replica has not become healthy with the new settings, so the former settings are back");
+}
+
 /* The check cannot foresee every failure, such as a port that is in use. */
-static int restart_with_config(struct host *host, const char *text, uint64_t patience_ms)
+static int restart_with_config(struct host *host, const char *text, const char *former, uint64_t patience_ms)
 {
     int code = host_await_other_voters(host, patience_ms);
+    if (code == EXIT_DONE)
+        code = config_dir_stage(&host->dir, FILE_FORMER_CONF, former);
     if (code == EXIT_DONE)
         code = write_config(host, text);
     if (code != EXIT_DONE || restart_and_await(host, patience_ms) == EXIT_DONE)
         return code;
-    config_dir_undo(&host->dir);
-    restart_and_await(host, patience_ms);
-    return fail("the replica has not become healthy with the new settings, so the former settings are back");
+    return take_back(host, former, patience_ms);
 }
 
 /* overrides_apply ends the last line, which is no reason for a restart. */
@@ -58,15 +76,28 @@ static bool has_same_lines(const char *old, const char *text)
     return strncmp(old, text, len) == 0 && (text[len] == '\0' || strcmp(text + len, "\n") == 0);
 }
 
-/* A replica that still loads its data is not active, but has read its settings. */
-static enum configure_outcome plan_outcome(const struct host *host, bool differs, bool only_checks)
+/* Returns the settings from before an interrupted command with the same result, or NULL. */
+static const char *find_interrupted(const struct host *host, const struct overrides *overrides, const char *text)
 {
-    if (!differs)
+    const char *former = host->dir.files[FILE_FORMER_CONF].old;
+    if (former == NULL || !host->has_systemd)
+        return NULL;
+    char *result = overrides_apply(overrides, former);
+    const bool is_same = strcmp(result, text) == 0;
+    free(result);
+    return is_same ? former : NULL;
+}
+
+/* A replica that still loads its data is not active, but has read its settings. After an interrupted command, the new
+ * settings may be the reason why no replica runs. */
+static enum configure_outcome plan_outcome(const struct host *host, bool differs, bool resumes, bool only_checks)
+{
+    if (!differs && !resumes)
         return SETTINGS_UNCHANGED;
     if (only_checks)
         return SETTINGS_CHECKED;
     const bool runs = host->has_systemd && unit_number(host->replica_unit.name, "MainPID") != 0;
-    return runs ? SETTINGS_IN_EFFECT : SETTINGS_WRITTEN;
+    return runs || resumes ? SETTINGS_IN_EFFECT : SETTINGS_WRITTEN;
 }
 
 static void print_outcome(const struct tool *tool, enum configure_outcome outcome)
@@ -102,12 +133,15 @@ static int configure(struct host *host, struct overrides *overrides, bool only_c
     if (host->replica.is_configured)
         keep_data_directory(host, overrides);
     char *text = overrides_apply(overrides, old);
-    const enum configure_outcome outcome = plan_outcome(host, !has_same_lines(old, text), only_checks);
+    const char *former = find_interrupted(host, overrides, text);
+    const enum configure_outcome outcome = plan_outcome(host, !has_same_lines(old, text), former != NULL, only_checks);
     int code = outcome == SETTINGS_UNCHANGED ? EXIT_DONE : config_check(host, text);
     if (code == EXIT_DONE && outcome == SETTINGS_WRITTEN)
         code = write_config(host, text);
     if (code == EXIT_DONE && outcome == SETTINGS_IN_EFFECT)
-        code = restart_with_config(host, text, patience_ms);
+        code = restart_with_config(host, text, former != NULL ? former : old, patience_ms);
+    if (code == EXIT_DONE && !only_checks)
+        forget_former(host);
     if (code == EXIT_DONE)
         print_outcome(host->tool, outcome);
     free(text);

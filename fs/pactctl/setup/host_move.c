@@ -2,25 +2,30 @@
 
 #include "fs/pactctl/commands/member.h"
 #include "fs/pactctl/setup/cluster.h"
+#include "fs/pactctl/setup/inquiry.h"
 #include "fs/pactctl/setup/member_site.h"
+#include "fs/pactctl/setup/missed_move.h"
 #include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/setup/renumbering.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
-enum { RECORD_MS = 60000, POLL_MS = 100 };
-
-/* Replaces a host, or a HOST:CLIENTPORT. */
-struct renaming {
-    char from[MEMBER_PLACE_BYTES], to[MEMBER_PLACE_BYTES];
+enum {
+    RECORD_MS = 60000,
+    JOIN_MS = 3000,            /* A replica that has just started finds its leader within this time. */
+    RENUMBER_SURVEY_MS = 1000, /* The wait is short, because during a renumbering the others rarely answer. */
+    POLL_MS = 100,
 };
 
 struct move {
     struct host host;
     struct data_dir data;
     struct membership members; /* with the new addresses; empty on a host that only mounts */
-    struct renaming renamings[LIMIT_ENSEMBLE];
-    size_t count;
+    struct renamings renamings;
+    struct member_survey survey;
+    uint32_t survey_ms;
+    bool may_move_back; /* It is `host move` with the address that pactd.conf has already. */
     bool has_stopped_replica;
 };
 
@@ -29,50 +34,12 @@ static struct member_place *new_place(struct move *move)
     return &membership_find(&move->members, move->host.replica.id)->place;
 }
 
-/* Returns whether the text begins with this host or address, and not just with a part of a longer one. */
-static bool begins_with_address(const char *text, const char *address)
-{
-    const size_t len = strlen(address);
-    return strncmp(text, address, len) == 0 && strchr(":, \t\r\n", text[len]) != NULL;
-}
-
-static const struct renaming *find_renaming(const struct move *move, const char *text)
-{
-    for (size_t i = 0; i < move->count; i++)
-        if (begins_with_address(text, move->renamings[i].from))
-            return &move->renamings[i];
-    return NULL;
-}
-
-/* --- the file `servers` --- */
-
-/* The comments stay, because the first one lets the mounts update the file. The caller frees the text. */
-static char *rename_servers(const struct move *move)
-{
-    char *text = NULL;
-    size_t text_len;
-    FILE *to = mem_check(open_memstream(&text, &text_len));
-    for (const char *at = move->host.dir.files[FILE_SERVERS].old; *at != '\0';) {
-        const struct renaming *renaming = find_renaming(move, at);
-        if (renaming != NULL) {
-            fputs(renaming->to, to);
-            at += strlen(renaming->from);
-        }
-        size_t len = strcspn(at, *at == '#' ? "\n" : ", \t\n");
-        len += at[len] != '\0';
-        fwrite(at, 1, len, to);
-        at += len;
-    }
-    fclose(to);
-    return mem_check(text);
-}
-
 static int stage_servers(struct move *move)
 {
     struct config_dir *dir = &move->host.dir;
     if (!host_has(&move->host, FILE_SERVERS))
         return EXIT_DONE;
-    char *text = rename_servers(move);
+    char *text = servers_renamed(dir->files[FILE_SERVERS].old, &move->renamings);
     const int code =
         strcmp(text, dir->files[FILE_SERVERS].old) != 0 ? config_dir_stage(dir, FILE_SERVERS, text) : EXIT_DONE;
     free(text);
@@ -92,7 +59,9 @@ static int check_distinct(const struct membership *members)
         for (const struct listed *b = members->list; b < a; b++)
             if (strcmp(a->place.host, b->place.host) == 0 &&
                 (has_port(&a->place, b->place.peer_port) || has_port(&a->place, b->place.client_port)))
-                return fail("replicas %u and %u would share a port of %s", b->id, a->id, a->place.host);
+                return fail(
+                    "replicas %u and %u would share a port of %s; for a swap, give all pairs to one host renumber",
+                    b->id, a->id, a->place.host);
     return EXIT_DONE;
 }
 
@@ -110,22 +79,58 @@ static int check_new_place(struct move *move)
         probe.peer_port = has_port(&replica->place, probe.peer_port) ? 0 : probe.peer_port;
         probe.client_port = has_port(&replica->place, probe.client_port) ? 0 : probe.client_port;
     }
-    const int code = place_check(&probe, strcmp(replica->listen, replica->place.host) == 0 ? "" : replica->listen);
+    int code = place_check(&probe, strcmp(replica->listen, replica->place.host) == 0 ? "" : replica->listen);
+    for (size_t i = 0; i < move->members.count && code == EXIT_DONE; i++)
+        code = place_check_reachable(new_place(move), place_client_address(&move->members.list[i].place).text);
     if (code == EXIT_DONE && member_site_find(&move->host, &move->data) == SITE_ELSEWHERE)
         return fail("replica %u still runs at %s, so this host is a clone; run pactctl leave here", replica->id,
                     place_client_address(&replica->place).text);
     return code;
 }
 
+/* Two replicas that both ask to be the member could each help to elect a leader. */
+static int check_no_copy(struct move *move)
+{
+    member_site_survey(&move->host, &move->data, &move->members, move->survey_ms, &move->survey);
+    if (*move->survey.copy == '\0')
+        return EXIT_DONE;
+    return fail("replica %u runs at %s, on a copy of this host; stop that replica first, or run pactctl leave here",
+                move->host.replica.id, move->survey.copy);
+}
+
+/* An original that had once moved to its present address has the right pactd.conf, but no longer asks for it. */
+static bool has_stopped_asking(const struct move *move)
+{
+    return move->may_move_back && replica_config_has_saved(&move->host.dir, &move->members);
+}
+
+/* Returns whether the replica stays without a leader, although other members answer. */
+static bool is_shut_out(const struct move *move)
+{
+    for (const uint64_t until_ms = clock_boot_ms() + JOIN_MS; move->survey.answers > 0; pause_ms(POLL_MS)) {
+        const enum replica_answer own = member_site_ask_own(&move->host);
+        if (own == REPLICA_SERVING || own == REPLICA_SILENT)
+            return false;
+        if (is_interrupted() || clock_boot_ms() > until_ms)
+            return true;
+    }
+    return false;
+}
+
+/* A reboot in the middle of a commit has started the replica with the former file. */
+static bool needs_restart(const struct move *move, const char *config)
+{
+    const struct config_dir *dir = &move->host.dir;
+    if (strcmp(config, dir->files[FILE_PACTD_CONF].old) != 0 || dir->has_finished_commit)
+        return true;
+    return !data_dir_is_in_use(&move->data) || (has_stopped_asking(move) && is_shut_out(move));
+}
+
 /* The replica stops before the commit. So a replica that runs has read the file, even after an interrupted command. */
 static int stage_and_stop(struct move *move, const char *config)
 {
     struct host *host = &move->host;
-    int code = check_distinct(&move->members);
-    if (code == EXIT_DONE)
-        code = check_new_place(move);
-    if (code == EXIT_DONE)
-        code = config_dir_stage(&host->dir, FILE_PACTD_CONF, config);
+    int code = config_dir_stage(&host->dir, FILE_PACTD_CONF, config);
     if (code == EXIT_DONE && is_interrupted())
         code = fail("interrupted");
     if (code == EXIT_DONE && host->has_systemd)
@@ -140,9 +145,15 @@ static int stage_and_stop(struct move *move, const char *config)
 static int stage_replica(struct move *move)
 {
     struct host *host = &move->host;
+    int code = check_distinct(&move->members);
+    if (code == EXIT_DONE)
+        code = check_new_place(move);
+    if (code == EXIT_DONE)
+        code = check_no_copy(move);
+    if (code != EXIT_DONE)
+        return code;
     char *config = replica_config_moved(&host->dir, &host->replica, &move->members);
-    const bool is_done = strcmp(config, host->dir.files[FILE_PACTD_CONF].old) == 0 && data_dir_is_in_use(&move->data);
-    const int code = is_done ? EXIT_DONE : stage_and_stop(move, config);
+    code = needs_restart(move, config) ? stage_and_stop(move, config) : EXIT_DONE;
     free(config);
     return code;
 }
@@ -171,6 +182,8 @@ static int apply_move(struct move *move)
         code = stage_replica(move);
     if (code == EXIT_DONE)
         code = config_dir_commit(&host->dir);
+    if (code == EXIT_DONE && move->has_stopped_replica && has_stopped_asking(move))
+        code = replica_config_forget_saved(&host->dir);
     if (code == EXIT_DONE && host->starts && move->has_stopped_replica)
         code = unit_start(&host->replica_unit);
     return code;
@@ -217,6 +230,7 @@ static int await_recorded(struct move *move)
         if (is_interrupted() || clock_boot_ms() > until_ms)
             return fail("the cluster has not recorded the new address yet, and the replica keeps asking; check that "
                         "both ports are open between all members, and see pactctl status");
+    missed_move_warn(&move->host, place_client_address(new_place(move)).text);
     return EXIT_DONE;
 }
 
@@ -228,13 +242,17 @@ static int move_member(struct move *move, const char *address)
     int code = place_update(address, new_place(move));
     if (code != EXIT_DONE)
         return code;
-    struct renaming *renaming = &move->renamings[move->count++];
+    struct renaming *renaming = &move->renamings.list[move->renamings.count++];
     snprintf(renaming->from, sizeof renaming->from, "%s", place_client_address(&replica->place).text);
     snprintf(renaming->to, sizeof renaming->to, "%s", place_client_address(new_place(move)).text);
-    if (!member_is_same_place(&replica->place, new_place(move)) || !is_recorded(move))
+    const bool is_same_place = member_is_same_place(&replica->place, new_place(move));
+    move->may_move_back = is_same_place && move->members.count > 1;
+    if (!is_same_place || !is_recorded(move))
         code = apply_move(move);
     if (code == EXIT_DONE && (move->host.starts || !move->has_stopped_replica))
         code = await_recorded(move);
+    else if (code == EXIT_DONE)
+        missed_move_forewarn(&move->host, &move->members, &move->survey);
     if (code != EXIT_DONE)
         return code;
     char *summary = mem_format("This host is replica %u, at %s.", replica->id, place_text(new_place(move)).text);
@@ -245,84 +263,16 @@ static int move_member(struct move *move, const char *address)
 
 int host_move(struct tool *tool, const char *address)
 {
-    struct move move = {0};
+    struct move move = {.survey_ms = INQUIRY_MS};
     const int code = open_move(&move, tool);
     return close_move(&move, code == EXIT_DONE ? move_member(&move, address) : code);
 }
 
 /* --- renumber --- */
 
-static int read_host(const char *text, char host[MEMBER_PLACE_BYTES])
-{
-    struct member_place place;
-    if (place_parse(text, &place) != EXIT_DONE)
-        return EXIT_USAGE;
-    snprintf(host, MEMBER_PLACE_BYTES, "%s", place.host);
-    return strstr(host, text) != NULL ? EXIT_DONE : usage("host renumber takes hosts without ports: %s", text);
-}
-
-static int read_renaming(struct move *move, char *pair)
-{
-    const char *from = strsep(&pair, "=");
-    struct renaming renaming;
-    if (pair == NULL || move->count == LIMIT_ENSEMBLE)
-        return usage("host renumber takes up to %u pairs of hosts, each as OLD=NEW", (unsigned)LIMIT_ENSEMBLE);
-    if (read_host(from, renaming.from) != EXIT_DONE || read_host(pair, renaming.to) != EXIT_DONE)
-        return EXIT_USAGE;
-    if (find_renaming(move, renaming.from) != NULL)
-        return usage("host renumber: %s is given twice", from);
-    move->renamings[move->count++] = renaming;
-    return EXIT_DONE;
-}
-
-/* If a new host were an old one too, a second run of the command would move that member again. */
-static int read_renamings(struct move *move, size_t count, char **pairs)
-{
-    for (size_t i = 0; i < count; i++)
-        if (read_renaming(move, pairs[i]) != EXIT_DONE)
-            return EXIT_USAGE;
-    for (size_t i = 0; i < count; i++)
-        if (find_renaming(move, move->renamings[i].to) != NULL)
-            return usage("host renumber: %s is both an old and a new host", move->renamings[i].to);
-    return EXIT_DONE;
-}
-
-static bool knows_host(const struct move *move, const char *name)
-{
-    const char *at = move->host.dir.files[FILE_SERVERS].old;
-    for (; at != NULL; at = strpbrk(at, ",\n")) {
-        at += strspn(at, ", \t\n");
-        if (begins_with_address(at, name))
-            return true;
-    }
-    for (size_t i = 0; i < move->members.count; i++)
-        if (strcmp(move->members.list[i].place.host, name) == 0)
-            return true;
-    return false;
-}
-
-/* One unknown host is no error, because this host may have missed a change of the members. */
-static int check_known(const struct move *move)
-{
-    size_t known = 0;
-    for (const struct renaming *renaming = move->renamings; renaming < move->renamings + move->count; renaming++) {
-        if (knows_host(move, renaming->from) || knows_host(move, renaming->to))
-            known++;
-        else
-            fail("warning: this host knows no member at %s", renaming->from);
-    }
-    return known > 0 ? EXIT_DONE : fail("%s has none of these hosts", move->host.dir.path);
-}
-
 static int renumber(struct move *move)
 {
-    int code = check_known(move);
-    for (size_t i = 0; i < move->members.count && code == EXIT_DONE; i++) {
-        struct member_place *place = &move->members.list[i].place;
-        const struct renaming *renaming = find_renaming(move, place->host);
-        if (renaming != NULL)
-            code = place_update(renaming->to, place);
-    }
+    int code = renumbering_plan(&move->host, &move->renamings, &move->members);
     if (code == EXIT_DONE)
         code = apply_move(move);
     if (code == EXIT_DONE)
@@ -332,8 +282,8 @@ static int renumber(struct move *move)
 
 int host_renumber(struct tool *tool, size_t count, char **pairs)
 {
-    struct move move = {0};
-    if (read_renamings(&move, count, pairs) != EXIT_DONE)
+    struct move move = {.survey_ms = RENUMBER_SURVEY_MS};
+    if (renamings_parse(&move.renamings, count, pairs) != EXIT_DONE)
         return EXIT_USAGE;
     const int code = open_move(&move, tool);
     return close_move(&move, code == EXIT_DONE ? renumber(&move) : code);

@@ -28,7 +28,7 @@ static int check_unused(const struct host *host)
     if (replica->id != 0)
         return fail("this host is already replica %u of a cluster, at %s; see %s", replica->id,
                     place_text(&replica->place).text, host->dir.files[FILE_PACTD_CONF].path);
-    for (enum config_file file = 0; file < CONFIG_FILES; file++)
+    for (enum config_file file = 0; file <= FILE_SERVERS; file++)
         if (file == FILE_PACTD_CONF ? replica->is_configured : host_has(host, file))
             return fail("%s already belongs to a cluster; init does not overwrite it", host->dir.files[file].path);
     if (read_unit_servers(host->dir.path, servers))

@@ -19,7 +19,6 @@
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/memory.h"
-#include "proto/net/port.h"
 
 struct join {
     struct host host;
@@ -258,10 +257,7 @@ static int choose_place(struct join *join)
         code = refuse_old_data(join);
     if (code == EXIT_DONE)
         code = place_check(&replica->place, replica->listen);
-    if (code == EXIT_DONE && address_is_loopback(place_client_address(&replica->place).text) &&
-        !place_is_aliased_to_loopback(&replica->place) && !address_is_here(join->cluster.answered))
-        return fail("%s: the other members cannot reach a loopback address", replica->place.host);
-    return code;
+    return code == EXIT_DONE ? place_check_reachable(&replica->place, join->cluster.answered) : code;
 }
 
 /* Finds or creates the entry of a new replica, and stages its pactd.conf. The entry exists if an earlier join was

@@ -221,7 +221,8 @@ static int end_backups(const struct host *host)
 /* pactd.conf changes first. Without its saved members, the old configuration could found another cluster. */
 static int delete_configuration(struct host *host)
 {
-    static const enum config_file files[] = {FILE_REPLICA_KEY, FILE_MOUNT_KEY, FILE_SERVERS};
+    static const enum config_file files[] = {FILE_FORMER_CONF, FILE_RENUMBERED, FILE_REPLICA_KEY, FILE_MOUNT_KEY,
+                                             FILE_SERVERS};
     int code = host->replica.is_configured ? replica_config_stage_without_member(&host->dir) : EXIT_DONE;
     if (code == EXIT_DONE)
         code = config_dir_commit(&host->dir);

@@ -3,6 +3,7 @@
 #ifndef PACT_MEMBER_SITE_H
 #define PACT_MEMBER_SITE_H
 
+#include "fs/pactctl/setup/cluster.h"
 #include "fs/pactctl/setup/data_dir.h"
 #include "fs/pactctl/setup/host.h"
 
@@ -16,5 +17,18 @@ enum member_site {
 
 /* host->tool must have its key. Each of at most two questions can take a few seconds. Prints nothing. */
 enum member_site member_site_find(const struct host *host, const struct data_dir *data);
+/* Asks the replica that runs on this host. */
+enum replica_answer member_site_ask_own(const struct host *host);
+
+/* What the other members say about this host's member. */
+struct member_survey {
+    bool has_answered[LIMIT_REPLICA_ID + 1]; /* by id */
+    size_t answers;
+    char copy[MEMBER_PLACE_BYTES]; /* the HOST:CLIENTPORT of another replica that runs as this member, or empty */
+};
+
+/* Asks the others in `members` at once. If they name another address, it asks there too. Prints nothing. */
+void member_site_survey(const struct host *host, const struct data_dir *data, const struct membership *members,
+                        uint32_t timeout_ms, struct member_survey *survey);
 
 #endif

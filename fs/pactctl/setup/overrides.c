@@ -66,13 +66,16 @@ static bool is_kept_setting(const struct overrides *overrides, const char *name)
     return name != NULL && overrides->kept_name != NULL && strcmp(name, overrides->kept_name) == 0;
 }
 
+const char *overrides_unwrap(const char *line)
+{
+    return strncmp(line, REPLACED_PREFIX, strlen(REPLACED_PREFIX)) == 0 ? line + strlen(REPLACED_PREFIX) : line;
+}
+
 /* Prints what becomes of a line of pactd.conf. Returns the override that the line fulfils, or NULL. */
 static const struct config_line *rewrite_line(const struct overrides *overrides, const char *written, FILE *to)
 {
-    const char *text = written;
+    const char *text = overrides_unwrap(written);
     struct config_line line;
-    if (strncmp(text, REPLACED_PREFIX, strlen(REPLACED_PREFIX)) == 0)
-        text += strlen(REPLACED_PREFIX);
     split_line(text, &line);
     const struct config_line *override = find_override(overrides, line.name);
     const bool fulfils = override != NULL && strcmp(override->value, line.value) == 0;

@@ -28,6 +28,8 @@ int overrides_parse(struct overrides *overrides, char *text);
 const char *overrides_keep(struct overrides *overrides, const char *name);
 /* Returns `config` with these overrides in place of the earlier ones. The caller frees the text. */
 char *overrides_apply(const struct overrides *overrides, const char *config);
+/* Returns the earlier line that a comment of overrides_apply preserves, or else the line itself. */
+const char *overrides_unwrap(const char *line);
 void overrides_free(struct overrides *overrides);
 
 #endif

@@ -86,6 +86,14 @@ bool place_is_aliased_to_loopback(const struct member_place *place)
     return is_name && strcasecmp(host, "localhost") != 0 && address_is_loopback(place_client_address(place).text);
 }
 
+int place_check_reachable(const struct member_place *place, const char *other)
+{
+    if (address_is_loopback(place_client_address(place).text) && !place_is_aliased_to_loopback(place) &&
+        !address_is_here(other))
+        return fail("%s: the other members cannot reach a loopback address", place->host);
+    return EXIT_DONE;
+}
+
 /* Binds the port for a moment, with SO_REUSEADDR as the replica will. Returns 0 or an errno. */
 static int try_port(const struct address *address)
 {

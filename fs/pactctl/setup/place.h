@@ -20,6 +20,8 @@ int place_update(const char *text, struct member_place *place);
 int place_towards(const char *server, struct member_place *place);
 /* Checks that a replica could listen at the place. `listen` is pactd's option of that name, or empty. */
 int place_check(const struct member_place *place, const char *listen);
+/* Checks that the member at `other`, a HOST:PORT, could reach the place. A loopback address serves only this host. */
+int place_check_reachable(const struct member_place *place, const char *other);
 /* Returns whether the host is a name that others can use, but that this host resolves to a loopback address. Debian's
  * installer sets up the host's own name in that way. */
 bool place_is_aliased_to_loopback(const struct member_place *place);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/setup/data_dir.h"
+#include "fs/pactctl/setup/overrides.h"
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/tool/pactctl.h"
 #include "proto/base/memory.h"
@@ -12,8 +13,8 @@
 #include "proto/os/config.h"
 
 #define LISTEN_ANYWHERE "listen = 0.0.0.0"
+#define ADOPT           "adopt = yes"
 #define SETUP_COMMENT   "\n" CONFIG_SETUP_MARK " The ensemble itself records later changes of its members.\n"
-#define SAVED_LIST      "\nmembers = "
 
 /* --- the data directory --- */
 
@@ -63,6 +64,8 @@ static int read_settings(const char *path, char *text, struct replica_config *co
             ensemble = value;
         else if (strcmp(name, "key") == 0)
             config->is_configured = true;
+        else if (strcmp(name, "adopt") == 0)
+            config->sets_adopt = true;
         else if (strcmp(name, "listen") == 0)
             snprintf(config->listen, sizeof config->listen, "%s", value);
         else if (strcmp(name, "data") == 0)
@@ -87,13 +90,19 @@ int replica_config_read(const struct config_dir *dir, struct replica_config *con
     return code == EXIT_DONE ? inspect_data(config) : code;
 }
 
+int replica_config_forget_saved(const struct config_dir *dir)
+{
+    char *file = mem_format("%s" CONFIG_SAVED_MEMBERS, dir->files[FILE_PACTD_CONF].path);
+    const int code = unlink(file) == 0 || errno == ENOENT ? EXIT_DONE : fail("%s: %s", file, strerror(errno));
+    free(file);
+    return code;
+}
+
 int replica_config_delete_saved(const struct config_dir *dir)
 {
     char *directory = mem_format("%s" CONFIG_SAVED, dir->files[FILE_PACTD_CONF].path);
-    char *file = mem_format("%s" CONFIG_SAVED_MEMBERS, dir->files[FILE_PACTD_CONF].path);
-    const int code = unlink(file) == 0 || errno == ENOENT ? EXIT_DONE : fail("%s: %s", file, strerror(errno));
+    const int code = replica_config_forget_saved(dir);
     rmdir(directory);
-    free(file);
     free(directory);
     return code;
 }
@@ -145,19 +154,72 @@ static bool cut_setting(char *line, char **name, char **value)
 
 /* --- moving --- */
 
-void replica_config_known_members(const struct config_dir *dir, const struct replica_config *config,
-                                  struct membership *members)
+/* What the replica has saved beside pactd.conf. */
+struct saved_list {
+    struct membership members;    /* empty if there is no such list */
+    struct membership configured; /* the setting `ensemble` with which the replica ran */
+};
+
+/* Returns the rest of the line after `name`, or "". `text` may be NULL. The caller frees the result. */
+static char *copy_value(const char *text, const char *name)
+{
+    const char *line = text != NULL ? strstr(text, name) : NULL;
+    const char *value = line != NULL ? line + strlen(name) : "";
+    return mem_format("%.*s", (int)strcspn(value, "\n"), value);
+}
+
+static void read_saved_list(const struct config_dir *dir, struct saved_list *saved)
 {
     char reason[PATH_MAX];
     char *path = mem_format("%s" CONFIG_SAVED_MEMBERS, dir->files[FILE_PACTD_CONF].path);
-    char *saved = read_config_file(path, reason, sizeof reason);
-    const char *line = saved != NULL ? strstr(saved, SAVED_LIST) : NULL;
-    const char *list = line != NULL ? line + strlen(SAVED_LIST) : "";
-    if (membership_read((struct bytes){list, strcspn(list, "\n")}, members) != ERR_OK ||
-        !membership_put(members, &(struct listed){.id = config->id, .place = config->place}))
-        *members = config->members;
-    free(saved);
+    char *text = read_config_file(path, reason, sizeof reason);
+    char *members = copy_value(text, "\nmembers = "), *configured = copy_value(text, "\nensemble = ");
+    if (membership_read(bytes_of_text(members), &saved->members) != ERR_OK)
+        saved->members.count = 0;
+    find_own_member("", configured, &saved->configured, &(struct member_place){0});
+    free(configured);
+    free(members);
+    free(text);
     free(path);
+}
+
+static bool have_same_places(const struct membership *a, const struct membership *b)
+{
+    bool are_same = a->count == b->count;
+    for (size_t i = 0; i < a->count && are_same; i++)
+        are_same = a->list[i].id == b->list[i].id && member_is_same_place(&a->list[i].place, &b->list[i].place);
+    return are_same;
+}
+
+bool replica_config_has_saved(const struct config_dir *dir, const struct membership *ensemble)
+{
+    struct saved_list saved;
+    read_saved_list(dir, &saved);
+    return have_same_places(&saved.configured, ensemble);
+}
+
+/* If `ensemble` has changed since the list was saved, as by an earlier part of a renumbering, its addresses are newer.
+ */
+void replica_config_known_members(const struct config_dir *dir, const struct replica_config *config,
+                                  struct membership *members)
+{
+    struct saved_list saved;
+    read_saved_list(dir, &saved);
+    const bool is_current = have_same_places(&saved.configured, &config->members);
+    *members = saved.members;
+    bool is_usable = members->count > 0;
+    for (size_t i = 0; i < config->members.count && is_usable; i++) {
+        const struct listed *configured = &config->members.list[i];
+        struct listed *known = membership_find(members, configured->id);
+        if (is_current && configured->id != config->id)
+            continue;
+        if (known != NULL)
+            known->place = configured->place;
+        else
+            is_usable = membership_put(members, configured);
+    }
+    if (!is_usable)
+        *members = config->members;
 }
 
 /* Returns what follows the host in a setting that must move with the replica, or NULL. A port for monitoring or for
@@ -174,19 +236,23 @@ static const char *after_old_host(const char *name, const char *value, const str
     return is_port && !address_is_loopback(place_client_address(old).text) ? value + len : NULL;
 }
 
+/* `host configure` finds its lines by their comments. A line that it has replaced moves too, because that line may
+ * return. */
 static void print_moved_line(FILE *to, const char *line, const struct replica_config *config,
                              struct membership *members)
 {
-    char *copy = mem_text(line), *name, *value;
+    const char *setting = overrides_unwrap(line), *comment = strstr(setting, " #");
+    char *copy = mem_text(setting), *name, *value;
     const bool is_setting = cut_setting(copy, &name, &value);
     const char *port = is_setting ? after_old_host(name, value, &config->place) : NULL;
-    const char *comment = strstr(line, " #"); /* `host configure` finds its lines by their comments. */
     if (port != NULL)
-        fprintf(to, "%s = %s%s%s\n", name, membership_find(members, config->id)->place.host, port,
-                comment != NULL ? comment : "");
+        fprintf(to, "%.*s%s = %s%s%s\n", (int)(setting - line), line, name,
+                membership_find(members, config->id)->place.host, port, comment != NULL ? comment : "");
     else if (is_setting && strcmp(name, "ensemble") == 0)
         print_ensemble(to, members);
-    else if (!is_setting || strcmp(name, "adopt") != 0)
+    else if (is_setting && strcmp(name, "adopt") == 0)
+        fputs(ADOPT "\n", to);
+    else
         fprintf(to, "%s\n", line);
     free(copy);
 }
@@ -204,7 +270,8 @@ char *replica_config_moved(const struct config_dir *dir, const struct replica_co
         fputs(SETUP_COMMENT, to);
     if (*config->listen == '\0' && place_is_aliased_to_loopback(&membership_find(members, config->id)->place))
         fputs(LISTEN_ANYWHERE "\n", to);
-    fputs("adopt = yes\n", to);
+    if (!config->sets_adopt)
+        fputs(ADOPT "\n", to);
     fclose(to);
     free(old);
     return mem_check(text);

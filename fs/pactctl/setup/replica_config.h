@@ -15,7 +15,7 @@ struct replica_config {
     bool is_from_setup;             /* pactd.conf has CONFIG_SETUP_MARK. */
     char listen[MEMBER_HOST_BYTES]; /* empty if it is not set */
     char data[PATH_MAX];            /* the data directory from pactd.conf, or else the default */
-    bool sets_data;
+    bool sets_data, sets_adopt;
     bool has_data;           /* A replica has written to the data directory. */
     bool has_data_directory; /* The directory exists. */
 };
@@ -26,9 +26,14 @@ int replica_config_read(const struct config_dir *dir, struct replica_config *con
  * code, as above. */
 int replica_config_stage(struct config_dir *dir, const struct replica_config *config, const struct membership *members);
 /* Gets the newest list that this host knows: the one that its replica has saved, or else `ensemble`. This host's own
- * entry is always that of `ensemble`. config->id must not be 0. */
+ * address is always that of `ensemble`. A vote is 0 if it is not known. config->id must not be 0. */
 void replica_config_known_members(const struct config_dir *dir, const struct replica_config *config,
                                   struct membership *members);
+/* Returns whether the replica has saved a list while it ran with this setting `ensemble`. With `adopt`, the replica
+ * asks for its address until that is so. */
+bool replica_config_has_saved(const struct config_dir *dir, const struct membership *ensemble);
+/* Deletes that list, but leaves its directory to the replica's user. Returns an exit code, as above. */
+int replica_config_forget_saved(const struct config_dir *dir);
 /* Returns pactd.conf with this list, which must have config->id, and with `adopt`. Settings that listen at the
  * replica's old host follow it to the new one. The caller frees the text. */
 char *replica_config_moved(const struct config_dir *dir, const struct replica_config *config,

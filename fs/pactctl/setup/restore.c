@@ -4,7 +4,6 @@
  * run the old cluster. The replica is therefore told which cluster it must not rejoin. */
 #include <fcntl.h>
 #include <getopt.h>
-#include <pthread.h>
 #include <sodium.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include "fs/job/runner.h"
 #include "fs/pactctl/archive/archive.h"
 #include "fs/pactctl/setup/data_dir.h"
+#include "fs/pactctl/setup/inquiry.h"
 #include "fs/pactctl/setup/mounts.h"
 #include "fs/pactctl/setup/place.h"
 #include "fs/pactctl/setup/remaining_access.h"
@@ -26,14 +26,12 @@
 
 #define COPY "restore.tmp"
 
-enum { ANSWER_MS = 3000 };
-
 struct restore_command {
     struct host host;
     struct data_dir data;
     bool force, again;
     struct state *backup;
-    char witness[SERVER_ADDRESS_BYTES]; /* the member of the cluster `running` that has the newest state */
+    char witness[MEMBER_PLACE_BYTES]; /* the member of the cluster `running` that has the newest state */
     uint64_t witness_zxid;
     bool is_own_running;                /* This host's replica answers. */
     uint8_t own[CLUSTER_ID_BYTES];      /* the cluster of its data; zeros: it has none, or does not answer */
@@ -48,65 +46,39 @@ static bool names_cluster(const uint8_t *cluster)
 
 /* --- what is there --- */
 
-struct inquiry {
-    const char *server;
-    const struct link_keys *keys;
-    pthread_t thread;
-    bool has_answered;
-    uint64_t zxid;
-    uint8_t cluster[CLUSTER_ID_BYTES];
-};
-
-static void *ask_server(void *arg)
+static void take_answer(struct restore_command *restore, const char *server, const struct message_status *status)
 {
-    struct inquiry *inquiry = arg;
-    char text[PATH_MAX];
-    struct buffer reply = {0};
-    struct message message;
-    struct arena *arena = arena_new();
-    inquiry->has_answered =
-        client_status(inquiry->server, inquiry->keys, ANSWER_MS, &reply, text, sizeof text) == ERR_OK &&
-        decode_message((struct bytes){reply.at, reply.len}, arena, &message) == ERR_OK &&
-        message.kind == MESSAGE_STATUS_REPLY;
-    if (inquiry->has_answered) {
-        memcpy(inquiry->cluster, message.status.cluster, CLUSTER_ID_BYTES);
-        inquiry->zxid = message.status.zxid;
+    if (!names_cluster(restore->running))
+        memcpy(restore->running, status->cluster, CLUSTER_ID_BYTES);
+    if (names_cluster(restore->running) && status->zxid > restore->witness_zxid &&
+        memcmp(restore->running, status->cluster, CLUSTER_ID_BYTES) == 0) {
+        snprintf(restore->witness, sizeof restore->witness, "%s", server);
+        restore->witness_zxid = status->zxid;
     }
-    arena_free(arena);
-    buffer_free(&reply);
-    return NULL;
 }
 
-/* Asks all servers at once, because each one that is down costs the whole timeout. This host's replica is the first. */
+/* This host's replica is the first that is asked. */
 static int survey(struct restore_command *restore)
 {
     struct host *host = &restore->host;
-    struct inquiry inquiries[1 + LIMIT_ENSEMBLE] = {0};
+    struct inquiry inquiries[1 + LIMIT_ENSEMBLE];
     size_t count = 0;
-    int code = host_use_key(host, host_admin_key(host));
+    const int code = host_use_key(host, host_admin_key(host));
+    if (code != EXIT_DONE)
+        return code;
     char *servers = mem_format("%s,%s", place_client_address(&host->replica.place).text, host->tool->address);
-    for (char *rest = servers; code == EXIT_DONE && rest != NULL && count <= LIMIT_ENSEMBLE;) {
-        inquiries[count] = (struct inquiry){.server = strsep(&rest, ","), .keys = &host->tool->keys};
-        const int error = pthread_create(&inquiries[count].thread, NULL, ask_server, &inquiries[count]);
-        if (error != 0)
-            code = fail("cannot ask the members: %s", strerror(error));
-        else
-            count++;
-    }
+    for (char *rest = servers; rest != NULL && count <= LIMIT_ENSEMBLE;)
+        inquiry_begin(&inquiries[count++], strsep(&rest, ","), &host->tool->keys, INQUIRY_MS);
     for (size_t i = 0; i < count; i++) {
-        pthread_join(inquiries[i].thread, NULL);
-        if (!names_cluster(restore->running))
-            memcpy(restore->running, inquiries[i].cluster, CLUSTER_ID_BYTES);
-        if (names_cluster(restore->running) && inquiries[i].zxid > restore->witness_zxid &&
-            memcmp(restore->running, inquiries[i].cluster, CLUSTER_ID_BYTES) == 0) {
-            snprintf(restore->witness, sizeof restore->witness, "%s", inquiries[i].server);
-            restore->witness_zxid = inquiries[i].zxid;
+        if (inquiry_await(&inquiries[i]) && i == 0) {
+            restore->is_own_running = true;
+            memcpy(restore->own, inquiries[i].status.cluster, CLUSTER_ID_BYTES);
         }
+        take_answer(restore, inquiries[i].server, &inquiries[i].status);
+        inquiry_free(&inquiries[i]);
     }
-    restore->is_own_running = inquiries[0].has_answered;
-    memcpy(restore->own, inquiries[0].cluster, CLUSTER_ID_BYTES);
     free(servers);
-    return code;
+    return EXIT_DONE;
 }
 
 /* An earlier run has already set the data aside if it has staged a backup. */

@@ -48,4 +48,14 @@ gives "the settings beside another directory are written" 1h values_of history
 check "but that directory is not" diff <(grep data "$conf") <(grep data "$WORK/original")
 check "the checked copy is gone" test ! -e "$conf.candidate"
 stop 1
+
+echo 'listen = 127.0.0.1' >>"$conf"
+configure 'listen = 0.0.0.0' >/dev/null
+on 1 host move 127.0.0.9 >/dev/null
+configure 'listen = 0.0.0.0' 'history = 1h' >/dev/null
+cp "$conf" "$WORK/moved"
+on 1 host move 127.0.0.9 >/dev/null
+check "a repeated move leaves the file as it is" cmp "$conf" "$WORK/moved"
+configure '# nothing' >/dev/null
+gives "a setting that returns has followed the move" 127.0.0.9 values_of listen
 finish

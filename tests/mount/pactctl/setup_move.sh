@@ -4,10 +4,6 @@
 . "$(dirname "$0")/../support/setup.common"
 cd "$WORK" || exit 1
 
-# lists ADDRESS...: a new client learns exactly these members, and all work
-lists() {
-    [[ $(on 1 -s "$1" -j status | grep -oP '"address":"\K[^"]+' | xargs) == "$*" ]] && on 1 -s "$1" health | grep '1 voter may'
-}
 session() { grep '^session ' client.mnt/.pact/session; }
 
 found
@@ -21,7 +17,7 @@ start 1
 check "the replica names --recover" eventually logged 1 'cannot change which members vote.*--recover' || finish
 check "and does not lead" not on 1 -s 127.0.0.11:7181 health
 start 2 3
-check "it rejoins at its new address" eventually lists 127.0.0.{11,2,3}:7181
+check "it rejoins at its new address" eventually lists_members 127.0.0.{11,2,3}:7181
 check "and says that the rest of its list is ignored" eventually logged 1 'differs from the recorded members'
 check "an unchanged list causes no warning" not logged 2 'differs from the recorded members'
 
@@ -34,7 +30,7 @@ exits 2 "an address is HOST" on 2 host move 'a b'
 exits 1 "runs no replica" on client host move 127.0.0.9
 exits 2 "OLD=NEW" on 2 host renumber 127.0.0.9
 exits 2 "without ports" on 2 host renumber 127.0.0.2=127.0.0.9:1:2
-exits 2 "both an old and a new" on 2 host renumber 127.0.0.2=127.0.0.3 127.0.0.3=127.0.0.2
+exits 1 "give all pairs" on 2 host renumber 127.0.0.2=127.0.0.3
 status_is 1 on 2 host renumber 127.0.0.8=127.0.0.9
 check "the file is unchanged" cmp before 2/pactd.conf
 check "the replica runs on" eventually at 2 health
@@ -45,7 +41,7 @@ before=$(session)
 check "a member moves, also to other ports" on 2 host move 127.0.0.12:7282:7182
 replica_has_ended 2
 start 2
-check "the cluster records the address" eventually lists 127.0.0.11:7181 127.0.0.12:7182 127.0.0.3:7181
+check "the cluster records the address" eventually lists_members 127.0.0.11:7181 127.0.0.12:7182 127.0.0.3:7181
 gives "a second run changes nothing" '{"changed":false,"started":false,"commands":[]}' on 2 -j host move 127.0.0.12
 check "another host learns the address" eventually grep -qx 127.0.0.12:7182 client/servers
 check "its mount writes" mkdir client.mnt/moved
@@ -58,7 +54,7 @@ for host in 1 2 3; do eventually grep -q '^members.*127.0.0.12' $host/pactd.conf
 stop 1 2 3
 for host in 1 2 3 client; do check "host $host is renumbered" on $host host renumber "${pairs[@]}"; done
 start 1 2 3
-check "the members meet" eventually lists 127.0.1.1:7181 127.0.1.2:7182 127.0.1.3:7181
+check "the members meet" eventually lists_members 127.0.1.1:7181 127.0.1.2:7182 127.0.1.3:7181
 for host in 1 2 3 client; do
     check "host $host finds the tree" on $host stat /moved
     check "a second run changes nothing there" grep '"changed":false' <(on $host -j host renumber "${pairs[@]}")

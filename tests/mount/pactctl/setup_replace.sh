@@ -4,9 +4,7 @@
 . "$(dirname "$0")/../support/setup.common"
 cd "$WORK" || exit 1
 
-clone() { cp -a "$1" "$2" && sed -i "s|$WORK/$1/|$WORK/$2/|" "$2/pactd.conf"; }
 join_as() { on "$1" join --address "127.0.0.$1" "${@:2}" - <invitation; }
-said() { check "  and says: $1" grep -F -- "$1" out; }
 is_missed() { at 1 health | grep "member $1 .*(unreachable)" && at 2 health | grep "member $1 .*(unreachable)"; }
 is_whole() { on 1 health | grep '3 of 3 members.*1 voter may'; }
 
@@ -17,13 +15,13 @@ echo "# clones"
 on 1 invite | named web join - >/dev/null
 cp -a web copy
 status_is 0 named copy leave
-said 'pactctl host revoke web'
+has_said 'pactctl host revoke web'
 check "the original keeps its key" on web ls / || finish
 for host in 1 2; do # The first host has no key of its own. Both clones even have the host name of the original.
     clone $host copy-$host
     exits 1 "this host is a clone" on copy-$host host move 127.0.0.9
     status_is 0 on copy-$host leave
-    said "replica $host at 127.0.0.$host:7181 stays a member"
+    has_said "replica $host at 127.0.0.$host:7181 stays a member"
     gives "the clone is clean" $'data\npactd.conf' ls copy-$host
 done
 clone 1 9
@@ -46,7 +44,7 @@ exits 2 "takes the id of a replica" join_as 4 --replace 0
 stop 3
 eventually is_missed 3
 status_is 0 join_as 4
-said 'pactctl member remove 3'
+has_said 'pactctl member remove 3'
 check "that host leaves again" on 4 leave
 on 1 invite --once --replica >invitation
 for run in first second; do check "the $run join --replace succeeds" join_as 4 --replace 3; done
