@@ -159,7 +159,7 @@ static void delete_files(unsigned host)
 
 /* --- the hosts --- */
 
-static void start(unsigned host)
+static struct server_command read_command(unsigned host)
 {
     struct config_dir dir;
     struct replica_config config;
@@ -170,6 +170,12 @@ static void start(unsigned host)
     for (size_t i = 0; i < config.members.count; i++)
         command.machines[config.members.list[i].id] = (uint8_t)config.members.list[i].place.peer_port;
     config_dir_close(&dir);
+    return command;
+}
+
+static void start(unsigned host)
+{
+    const struct server_command command = read_command(host);
     operator_start_with(play.cluster, play.hosts[host].machine, &command);
 }
 
@@ -248,6 +254,28 @@ static void host_renumber(void)
         start(host);
         step();
     }
+}
+
+/* The copy takes over the host's files. The original keeps its command line, and is later cut off together with a
+ * voter. */
+static void start_original_beside_copy(void)
+{
+    const unsigned original = play.subject;
+    struct server_command command = read_command(original);
+    command.saved_members = NULL;
+    change_address(original);
+    edit_addresses(original, BY_MOVE);
+    start(original);
+    cluster_pass(play.cluster, SETTLE_MS); /* No rule protects a voter that has missed the move. */
+    operator_start_with(play.cluster, original, &command);
+    step();
+    char *side = mem_format("%u %u", original, original % MEMBERS + 1);
+    operator_cut(play.cluster, side, true);
+    cluster_pass(play.cluster, SETTLE_MS);
+    step();
+    cluster_pass(play.cluster, PAUSE_MS);
+    operator_cut(play.cluster, side, false);
+    free(side);
 }
 
 static void replace_dead_host(void)
@@ -346,9 +374,10 @@ static void run_procedure(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {PROCEDURE(host_move, MEMBERS, 4), PROCEDURE(move_by_hand, MEMBERS, 4),
-                                       PROCEDURE(host_renumber, MEMBERS, 4), PROCEDURE(replace_dead_host, NEWCOMER, 4),
-                                       PROCEDURE(reinstall_host, MEMBERS, 3)};
+    const struct CMUnitTest tests[] = {
+        PROCEDURE(host_move, MEMBERS, 4),      PROCEDURE(move_by_hand, MEMBERS, 4),
+        PROCEDURE(host_renumber, MEMBERS, 4),  PROCEDURE(replace_dead_host, NEWCOMER, 4),
+        PROCEDURE(reinstall_host, MEMBERS, 3), PROCEDURE(start_original_beside_copy, MEMBERS, 2)};
     cmocka_set_test_filter(argc > 1 ? argv[1] : "*");
     traced_run = argc > 2 ? strtoull(argv[2], NULL, 10) : 0;
     return cmocka_run_group_tests(tests, NULL, NULL);
