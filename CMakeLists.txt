@@ -178,7 +178,7 @@ pact_library(pact_access replica/state/access pact_state)
 pact_library(pact_apply replica/state/apply pact_access)
 pact_library(pact_load replica/state/load pact_apply)
 pact_library(pact_view replica/view pact_load)
-pact_library(pact_backup replica/backup pact_load pact_store)
+pact_library(pact_backup replica/backup pact_load pact_store pact_os)
 
 pact_library(pact_zk_convert replica/zk/convert pact_jute pact_load PkgConfig::OPENSSL PkgConfig::SODIUM)
 pact_library(pact_zk_watch replica/zk/watch pact_zk_convert)

@@ -15,8 +15,8 @@
 #include "proto/os/clock.h"
 #include "replica/backup/last_copy.h"
 #include "replica/backup/restored.h"
+#include "replica/backup/superseded.h"
 #include "replica/backup/switch_journal.h"
-#include "replica/store/store.h"
 
 #define LOCK    "lock"
 #define META    "meta"
@@ -165,22 +165,6 @@ int data_dir_lock(struct data_dir *data)
 
 /* --- setting the files aside --- */
 
-static bool has_superseded_store(const char *path)
-{
-    char text[LIMIT_TEXT_BYTES];
-    struct disk disk;
-    struct store *store;
-    bool is_superseded = false;
-    if (disk_posix_inspect(path, &disk) != 0)
-        return false;
-    if (store_open(&disk, &(struct store_options){0}, &store, text, sizeof text) == ERR_OK) {
-        is_superseded = store_start_notes(store).superseded;
-        store_close(store);
-    }
-    disk_posix_close(&disk);
-    return is_superseded;
-}
-
 static bool has_file(const struct data_dir *data, const char *name)
 {
     return faccessat(data->fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
@@ -191,7 +175,7 @@ bool data_dir_is_superseded(const struct data_dir *data)
 {
     if (data->fd < 0 || data_dir_is_in_use(data))
         return false;
-    return has_file(data, META) ? has_superseded_store(data->path) : has_file(data, PARTIAL "/" META);
+    return has_file(data, META) ? is_marked_superseded(data->path) : has_file(data, PARTIAL "/" META);
 }
 
 /* `meta` goes first. A replica that kept its vote but only a part of its log could make the ensemble lose writes. */

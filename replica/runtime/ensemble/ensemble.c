@@ -267,6 +267,17 @@ static void on_peer_action(struct replica *replica, const struct zab_action *act
     }
 }
 
+/* The end of the log is saved too. It may be committed, although this replica has not heard so. */
+static void keep_contradicted(struct replica *replica)
+{
+    if (state_zxid(replica->state) < store_last_zxid(replica->store))
+        start_reload(replica);
+    else
+        start_release_state(replica);
+    if (replica->failure == ERR_OK)
+        members_keep_last_copy(replica);
+}
+
 static void carry_out(struct replica *replica, const struct zab_action *action)
 {
     switch (action->kind) {
@@ -298,7 +309,7 @@ static void carry_out(struct replica *replica, const struct zab_action *action)
         break;
     case ZAB_FATAL:
         if (action->code == ERR_CORRUPT)
-            members_keep_last_copy(replica);
+            keep_contradicted(replica);
         replica_give_up(
             replica, action->code,
             "this replica's history contradicts its leader's: one has committed entries that are not in the "

@@ -7,7 +7,6 @@
 
 #include "proto/base/memory.h"
 #include "replica/backup/last_copy.h"
-#include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/history/disk_room.h"
 
 enum {
@@ -18,14 +17,8 @@ enum {
 /* --- saving --- */
 
 /* Returns 0 or an errno. Half of the free space stays, because the replica needs room for a snapshot to rejoin. */
-static int save_state(struct replica *replica, const char *path)
+static int save_state(const struct replica *replica, const char *path)
 {
-    if (state_zxid(replica->state) < store_last_zxid(replica->store))
-        start_reload(replica); /* The end of the log may be committed, although this replica has not heard so. */
-    else
-        start_release_state(replica);
-    if (replica->failure != ERR_OK)
-        return EIO;
     const uint64_t max_bytes = store_room_bytes(replica->store) / 2;
     if (disk_room_snapshot_bytes(replica) > max_bytes)
         return ENOSPC;
@@ -34,7 +27,7 @@ static int save_state(struct replica *replica, const char *path)
 
 /* The next start no longer knows what was committed, and cuts the log. If a snapshot prevents that, each start ends
  * here again, and finds its file. */
-void members_keep_last_copy(struct replica *replica)
+void members_keep_last_copy(const struct replica *replica)
 {
     char *path = last_copy_path(replica->history.data_directory, store_last_zxid(replica->store));
     const int error = access(path, F_OK) == 0 ? 0 : save_state(replica, path);

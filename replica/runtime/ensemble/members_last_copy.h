@@ -4,9 +4,9 @@
 
 #include "replica/runtime/loop/runtime.h"
 
-/* Saves the state with the whole log, unless the file exists or the disk lacks room, and reports the outcome. The
- * replica must end afterwards, because its state may then have uncommitted entries. */
-void members_keep_last_copy(struct replica *replica);
+/* Saves the state, unless the file exists or the disk lacks room, and reports the outcome. The state must have the
+ * whole log, and nothing else may be reading the state. */
+void members_keep_last_copy(const struct replica *replica);
 /* Finds the file that an earlier start has saved. */
 void members_find_last_copy(struct replica *replica);
 /* Notices that the operator has removed the file. It runs at each tick. */

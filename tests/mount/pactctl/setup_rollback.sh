@@ -8,7 +8,7 @@ take_snapshot() { stop "$1" && cp -a "$1" "$1.snapshot" && start "$1"; }
 roll_back() { rm -r "$1" && mv "$1.snapshot" "$1"; }
 has_failed() { eventually has_exited "${REPLICA_PIDS[$1]}" && ! wait "${REPLICA_PIDS[$1]}" && unset "REPLICA_PIDS[$1]"; }
 names_backup() { at "$1" health --strict | grep -F "member 3 keeps writes that its leader lacked in the backup $backup"; }
-names_no_backup() { at "$1" health >health && ! grep backup health; }
+names_no_backup() { at "$1" health >line && ! grep backup line; }
 replace() { on 1 join --replace 1 - <invitation; }
 epoch_at() { at "$1" -j health | jq -e .epoch; }
 
