@@ -29,7 +29,7 @@ target_link_libraries(judge PRIVATE pact_sim)
 
 # The checker of histories judges right, a seed says all of a run, replicas find their ensemble, and a token
 # admits one host. test_cases scripts the faults that seeds once found.
-foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime)
+foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_actions)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})
@@ -38,7 +38,7 @@ endforeach()
 # test_hosts writes each pactd.conf with pactctl's own code.
 target_link_libraries(sim_test_hosts PRIVATE pact_setup)
 sim_wrap(sim_test_hosts PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_hosts.c)
-sim_wrap(sim_test_runtime PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_runtime.c)
+sim_wrap(sim_test_actions PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_actions.c)
 
 function(sim_test name)
   add_test(NAME sim.${name} COMMAND sim ${ARGN})

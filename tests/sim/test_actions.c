@@ -1,7 +1,7 @@
 /* Shows that the runtime and Zab keep one view of the disk and the links. Each script plays one case on the product's
  * replicas. The seeds choose only delays.
  *
- * `sim_test_runtime NAME` runs one test, and `sim_test_runtime NAME trace` traces that test. */
+ * `sim_test_actions NAME` runs one test, and `sim_test_actions NAME trace` traces that test. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
