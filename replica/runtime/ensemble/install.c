@@ -1,6 +1,6 @@
-/* The follower writes each chunk of a snapshot to disk and loads it into a new tree; the old tree serves nobody
- * meanwhile. The snapshot replaces the old state, on disk and in memory, only when Zab asks for that, and when
- * all of the snapshot is durable. */
+/* The follower writes each chunk of a snapshot to disk and loads it into a new tree; meanwhile the old tree serves only
+ * those who read without a leader. The snapshot replaces the old state, on disk and in memory, only when Zab asks for
+ * that, and when all of the snapshot is durable. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -164,6 +164,7 @@ void install_snapshot(struct replica *replica)
     uint64_t zxid = install->zxid;
     if (!install->loader)
         return;
+    start_release_state(replica); /* Readers may have come since the first chunk. */
     int code = loader_finish(install->loader, &state);
     if (code != ERR_OK) {
         failed(replica, code, cause);

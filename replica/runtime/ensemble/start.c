@@ -20,6 +20,7 @@
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/attach.h"
+#include "replica/runtime/mounts/principals.h"
 #include "replica/runtime/mounts/views.h"
 #include "replica/runtime/zookeeper/zk.h"
 #include "replica/state/apply/apply.h"
@@ -238,6 +239,7 @@ void start_over(struct replica *replica)
     recent_start(&replica->recent, store_last_zxid(replica->store));
     session_table_free(&replica->session_table);
     session_table_load(&replica->session_table, replica->state);
+    principals_recheck_keys(replica);
     if (replica->ensemble.zab)
         zab_stamped(replica->ensemble.zab, state_stamp_ns(replica->state), clocks().running_ns);
 }

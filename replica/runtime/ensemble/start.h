@@ -10,7 +10,7 @@ int start_load(struct replica *replica, char *text, size_t text_len);
 int start_again(struct replica *replica, char *text, size_t text_len);
 /* Does the same without reloading the state, which must be that of the newest snapshot, with no entry after it. */
 void start_zab_again(struct replica *replica);
-/* Ends everything that reads the state, which is about to be replaced. */
+/* Ends everything that reads the state, which is about to be replaced. The next turn may admit new readers. */
 void start_release_state(struct replica *replica);
 /* Resets what depends on the state, after the state was replaced. */
 void start_over(struct replica *replica);

@@ -169,6 +169,20 @@ void principals_follow_keys(struct replica *replica)
     look_at_links(replica, (struct bytes){0});
 }
 
+/* The new tree may also be too old to have the key, so the verdict is left to the client's next handshake. */
+void principals_recheck_keys(struct replica *replica)
+{
+    struct attachment *attachment;
+    attachment_wake_all(replica);
+    DL_FOREACH(replica->mounts.attachments, attachment)
+    {
+        uint64_t principal;
+        if (attachment->state != CLOSING &&
+            (!owner_of_key(replica, attachment->key, &principal) || principal != attachment->principal))
+            attachment_refuse(replica, attachment, ERR_UNREACHABLE, "the access of its key has changed");
+    }
+}
+
 /* --- sessions --- */
 
 static bool may_nothing(const struct state *state, const struct session_info *session)

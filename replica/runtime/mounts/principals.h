@@ -19,5 +19,8 @@ void principals_applied(struct replica *replica, const struct entry *entry, cons
 void principals_settle(struct replica *replica);
 /* Call it after replica.key has changed. */
 void principals_follow_keys(struct replica *replica);
+/* Call it after the tree was replaced. Disconnects the links that have not attached yet, such as those that only query,
+ * if the new tree does not give their keys the same owner. */
+void principals_recheck_keys(struct replica *replica);
 
 #endif
