@@ -106,7 +106,8 @@ static void on_tick(uv_timer_t *timer)
         return;
     if (!install_pauses(replica, now_ms) && pipeline_retry(replica, now_ms)) {
         ensemble_run(replica);
-        attach_resend(replica);
+        if (!pipeline_lags(replica))
+            ensemble_caught_up(replica);
     }
     if (replica_leads(replica)) {
         due_expire(replica);

@@ -337,7 +337,7 @@ void ensemble_run(struct replica *replica)
         struct zab_event event = replica->ensemble.events[0];
         memmove(replica->ensemble.events, replica->ensemble.events + 1, --replica->ensemble.event_count * sizeof event);
         if (event.kind == ZAB_WITHDRAWN)
-            attach_withdrawn(replica);
+            attach_withdrawn(replica, event.zxid);
         event.now_ms = clock_ms();
         zab_step(replica->ensemble.zab, &event, &replica->ensemble.update);
         carry_out_all(replica);

@@ -69,7 +69,7 @@ static void expire_session(struct replica *replica, struct live_session *session
     struct request close = {.kind = OP_CLOSE_SESSION, .close_session = {session->id, CLOSE_EXPIRED}};
     if (pipeline_propose_own(replica, &close) != ERR_OK)
         return; /* the disk is full: retry when there is space */
-    session->closing = true;
+    session_table_close(session, store_last_zxid(replica->store));
     report(REPORT_INFO, "session %" PRIu64 ": expired, silent for %u ms", session->id, session->timeout_ms);
 }
 

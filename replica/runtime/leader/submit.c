@@ -169,7 +169,7 @@ static int submit_own(struct replica *replica, const struct peer_forward *from, 
     if ((session && session->closing) || request_check(request) != ERR_OK)
         return ERR_OK;
     if (pipeline_propose(replica, &(struct entry){0}, from->request) == ERR_OK && session)
-        session->closing = true;
+        session_table_close(session, store_last_zxid(replica->store));
     return ERR_OK;
 }
 

@@ -24,8 +24,6 @@ void pipeline_disk_full(struct replica *replica, const char *cause)
     replica->retry_ms = clock_ms() + FULL_RETRY_MS;
     replica->pending_bytes = 0;
     recent_withdraw(&replica->recent, store_durable_zxid(replica->store));
-    replica->leader.results = (struct result_run){0};
-    session_table_withdraw(&replica->session_table, replica->state);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_WITHDRAWN, .zxid = store_durable_zxid(replica->store)});
 }
 
@@ -74,6 +72,15 @@ void pipeline_sync_soon(struct replica *replica)
     sync_by(replica, log_sync_turn);
 }
 
+/* A single replica goes on leading while its disk is full. It has lost some of its proposals, and others may still
+ * wait to be applied. So it takes over from its own log, as a new leader does from the log of the former one. */
+static void take_over_again(struct replica *replica)
+{
+    replica->leader.taking_over = replica->leader.turned_down = true;
+    replica->leader.results = (struct result_run){0};
+    replica->leader.raising = 0;
+}
+
 /* A log counts as full until its next segment fits, even if a small entry would fit into the present one. An epoch asks
  * for less, because a replica must serve before it can write the snapshot that frees its log. Saving the present epochs
  * again shows that a new one would fit. */
@@ -91,6 +98,8 @@ bool pipeline_retry(struct replica *replica, uint64_t now_ms)
     replica->need = SPACE_FOR_LOG;
     if (replica->ensemble.install_failure.health == INSTALL_WELL) /* Otherwise only the next snapshot can tell. */
         report(REPORT_INFO, "the disk has space again: writes go on");
+    if (replica_leads(replica))
+        take_over_again(replica);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SPACE});
     return true;
 }

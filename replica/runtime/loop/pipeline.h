@@ -31,7 +31,8 @@ bool pipeline_cut(struct replica *replica, uint64_t zxid);
 void pipeline_disk_full(struct replica *replica, const char *cause);
 /* Does the same for a replica that has not begun yet, and whose last run could not save an epoch. */
 void pipeline_lacks_epoch_space(struct replica *replica);
-/* Checks whether a full disk has space again, and returns true if it has. */
+/* Checks whether a full disk has space again, and returns true if it has. A leader then takes no requests until
+ * ensemble_caught_up. */
 bool pipeline_retry(struct replica *replica, uint64_t now_ms);
 /* Returns whether the state has entries that the log on disk still lacks (replica/zab/stall.c). */
 bool pipeline_is_ahead_of_disk(const struct replica *replica);

@@ -121,6 +121,12 @@ void session_table_taken(struct session_table *table, const struct state *state,
     session_table_heard(table, session);
 }
 
+void session_table_close(struct live_session *session, uint64_t zxid)
+{
+    session->closing = true;
+    session->close_zxid = zxid;
+}
+
 bool session_table_note_leftovers(struct session_table *table, const struct state *state, uint64_t id)
 {
     struct live_session *session = session_table_find(table, id);
@@ -141,6 +147,15 @@ void session_table_number(struct session_table *table, const struct state *state
         session->results = (struct result_run){0};
         session->asked_resend = false;
     }
+}
+
+void session_table_cut(struct session_table *table, uint64_t zxid)
+{
+    for (struct live_session *session = table->sessions; session; session = session->hh.next)
+        if (session->close_zxid > zxid)
+            session->closing = session->has_leftovers;
+    table->sweep_zxid = number_min(table->sweep_zxid, zxid);
+    table->expiry_ms = table->now_ms; /* The last scan has left out the sessions that were closing. */
 }
 
 void session_table_withdraw(struct session_table *table, const struct state *state)

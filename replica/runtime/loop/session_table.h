@@ -25,6 +25,7 @@ struct live_session {
     uint64_t number;     /* the newest proposed; the next must be one more */
     uint64_t heard;      /* the table's now_ms of the last sign of life */
     uint64_t excused_ms; /* A silence that begins before this running time is planned (leader/due.c). */
+    uint64_t close_zxid; /* the last close that this replica has proposed; see `closing` */
     struct result_run results;
     uint32_t timeout_ms;
     bool is_client;                /* The session is that of a ZooKeeper client. */
@@ -64,11 +65,16 @@ void session_table_hear_all(struct session_table *table);
  * function when that entry is proposed, the second when it is applied. */
 void session_table_take(struct session_table *table, struct live_session *session, uint32_t timeout_ms);
 void session_table_taken(struct session_table *table, const struct state *state, uint64_t id);
+/* Notes that this leader has proposed the session's close as the entry `zxid`. */
+void session_table_close(struct live_session *session, uint64_t zxid);
 /* Call it when OP_CLOSE_SESSION is applied. Returns true if the state still has the session, with leftovers. */
 bool session_table_note_leftovers(struct session_table *table, const struct state *state, uint64_t id);
 /* Resets each session's request number from the state. No proposal may be outstanding. */
 void session_table_number(struct session_table *table, const struct state *state);
-/* Forgets all proposals that were not applied. */
+/* Forgets the closes and deletions that were proposed after `zxid`, where a full disk has cut the log. Those up to
+ * `zxid` will still be applied. The numbers are wrong until session_table_number. */
+void session_table_cut(struct session_table *table, uint64_t zxid);
+/* Forgets all proposals that were not applied, at a change of role. */
 void session_table_withdraw(struct session_table *table, const struct state *state);
 /* Advances the running time to clock_ms, so that later signs of life carry the present time. */
 void session_table_pass_time(struct session_table *table, uint64_t clock_ms);

@@ -352,9 +352,10 @@ static void make_idle(struct replica *replica, struct attachment *attachment)
 
 /* --- a full disk, and a new or lost leader --- */
 
-void attach_withdrawn(struct replica *replica)
+void attach_withdrawn(struct replica *replica, uint64_t zxid)
 {
     struct attachment *attachment;
+    session_table_cut(&replica->session_table, zxid);
     attachment_wake_all(replica);
     DL_FOREACH(replica->mounts.attachments, attachment)
     {

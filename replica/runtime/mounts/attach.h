@@ -20,10 +20,11 @@ void attach_left(struct replica *replica, struct attachment *attachment);
 /* Runs after each apply: tracks sessions that opened or closed, and answers the mounts that wait for them. */
 void attach_applied(struct replica *replica, const struct entry *entry, const struct result *result);
 /*
- * When the disk is full, proposals that are not durable are withdrawn. Once there is space again, attach_resend asks
- * the mounts to resend their requests.
+ * Handles a full disk, which has withdrawn the proposals after `zxid`. Call it only when Zab learns of that: until a
+ * leader has stepped down, a withdrawn close must count, because a follower may have it.
  */
-void attach_withdrawn(struct replica *replica);
+void attach_withdrawn(struct replica *replica, uint64_t zxid);
+/* Asks this replica's mounts and ZooKeeper clients to send their unanswered requests again. */
 void attach_resend(struct replica *replica);
 /* Resubmits to the new leader the requests that the old one had not logged. */
 void attach_new_leader(struct replica *replica);

@@ -200,7 +200,7 @@ static void end_session(struct replica *replica, struct live_session *session)
         replica->mounts.principals_changed = true; /* The disk is full: retry when there is space. */
         return;
     }
-    session->closing = true;
+    session_table_close(session, store_last_zxid(replica->store));
     report(REPORT_INFO, "session %" PRIu64 ": ended, as its key has no permissions left", session->id);
 }
 
