@@ -273,6 +273,8 @@ static void credential_applied(struct replica *replica, const struct entry *entr
 void principals_applied(struct replica *replica, const struct entry *entry, const struct result *result)
 {
     enum op_kind kind = entry->request.kind;
+    if (result->none) /* The state has skipped the request without checking it, and has left the code at ERR_OK. */
+        return;
     if (result->code == ERR_ACCESS && entry->session != 0)
         note_denied(replica, entry->session);
     if (kind == OP_SET_STATE_VERSION) /* mount.key may have ended under an older version. */
