@@ -212,14 +212,15 @@ static void on_resend(struct replica *replica, const struct peer_heartbeats *ses
         const struct live_session *session = session_table_find(&replica->session_table, sessions->sessions[i]);
         if (session && session->attachment && session->attachment->state == ATTACHED)
             attachment_send(replica, session->attachment, &(struct message){.kind = MESSAGE_RESEND});
-        else if (session && !session->attachment)
+        else if (session && session->is_client)
             clients = true;
     }
     if (clients)
         zk_resend(replica);
 }
 
-/* Asks the followers to have these sessions, which are not attached here, resend. Each follower picks out its own. */
+/* Asks the followers to have these sessions resend. Each follower picks out its own. A session that is attached here
+ * must be among them: its mount may have moved to a follower, while the old link still seems to be up. */
 static void ask_followers(struct replica *replica, const uint64_t *sessions, size_t count)
 {
     struct peer_message message = {.kind = PEER_RESEND, .heartbeats = {.sessions = sessions, .count = count}};
@@ -235,8 +236,6 @@ void peers_ask_again(struct replica *replica)
     replica->leader.turned_down = false;
     attach_resend(replica);
     for (const struct live_session *session = replica->session_table.sessions; session; session = session->hh.next) {
-        if (session->attachment)
-            continue;
         sessions[count++] = session->id;
         if (count == LIMIT_HEARTBEATS) {
             ask_followers(replica, sessions, count);
