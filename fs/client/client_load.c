@@ -5,7 +5,8 @@
  * content. The client then asks again. When nothing more is needed, the new view takes the old one's place.
  *
  * Content that has not changed is not sent again: the new view shares it with the old one. For the first view, the
- * hint of the previous client stands in for the old view. */
+ * hint of the previous client stands in for the old view. After a failure nothing is shared, because the old content
+ * may be the cause. */
 #include <stdlib.h>
 
 #include "fs/client/client_internal.h"
@@ -27,7 +28,13 @@ static const struct state *old_view(const struct client *client)
 
 static const struct held_contents *old_contents(const struct client *client)
 {
-    return is_first_load(client) ? &client->view.hint.contents : &client->view.held;
+    return is_first_load(client) && client->view.trust == VIEW_TRUSTED ? &client->view.hint.contents
+                                                                       : &client->view.held;
+}
+
+void client_view_doubt(struct client_view *view)
+{
+    view->trust = view->trust == VIEW_TRUSTED ? VIEW_CONTENT_DOUBTED : VIEW_POSITION_DOUBTED;
 }
 
 /* --- the first round --- */
@@ -152,7 +159,7 @@ static void send_round(struct client *client, struct asks *asks, enum subscripti
 static uint64_t missed_since(const struct client *client)
 {
     const uint64_t shown = state_zxid(client->tree.state);
-    if (client->view.is_saved)
+    if (client->view.is_saved || client->view.trust == VIEW_POSITION_DOUBTED)
         return 0;
     return shown != 0 ? shown : client->view.missed_since;
 }
@@ -166,7 +173,8 @@ void client_view_begin(struct client *client, bool knows_content)
     view->loading = view_new();
     view->rounds = 0;
     view->installed = 0;
-    view->held = held_collect(client->tree.state);
+    if (view->trust == VIEW_TRUSTED)
+        view->held = held_collect(client->tree.state);
     find_first_round(client, &asks);
     mutex_lock(&client->mutex);
     view->can_fetch = view->can_spare = false; /* The loading relies on answers in order. */
@@ -275,6 +283,7 @@ int client_view_load(struct client *client, struct bytes records)
         return ERR_OK;
     struct state *loaded = view->loading;
     view->loading = NULL;
+    view->trust = VIEW_TRUSTED;
     held_clear(&view->held);
     mutex_lock(&client->mutex);
     client_view_follow(view, loaded);

@@ -546,8 +546,10 @@ void client_view_take(struct client *client, struct bytes records)
         note_long_step(client);
     if (pending->len == 0 && pending->capacity > LIMIT_DATA_BYTES)
         view_bytes_free(pending);
-    if (code != ERR_OK)
+    if (code != ERR_OK) {
+        client_view_doubt(&client->view);
         client_broken(client, code);
-    else if (client->view.must_reload)
+    } else if (client->view.must_reload) {
         client_redial(client);
+    }
 }

@@ -20,6 +20,14 @@ struct subscribe_wait {
     bool joinable; /* Other callers that need the same data may wait for this answer, under the same number. */
 };
 
+/* Says what a load may take from the old view. Each failure leads one step down, because the same load would fail in
+ * the same way. */
+enum view_trust {
+    VIEW_TRUSTED,
+    VIEW_CONTENT_DOUBTED,  /* All content is sent again. */
+    VIEW_POSITION_DOUBTED, /* The missed changes are not requested either. The trees are compared instead. */
+};
+
 struct client_view {
     struct keeps *keeps;    /* NULL if the client wants no view. */
     uint64_t *known, *open; /* These are copies from client_options. `open` is sorted. */
@@ -29,6 +37,7 @@ struct client_view {
     /* Only the client thread uses these fields. */
     struct state *loading;     /* The view that is being loaded on a new link, or NULL. */
     struct held_contents held; /* The contents of the old view, while `loading` is set. */
+    enum view_trust trust;     /* It is VIEW_TRUSTED again once a load has succeeded. */
     struct client_hint hint;   /* It is empty once the first tree is shown. */
     uint64_t last_number;      /* The number of the last subscribe request in the current round of loading. */
     unsigned rounds;           /* How many rounds of requests the loading has taken. */
@@ -78,6 +87,8 @@ void client_view_answered(struct client *client, uint64_t number);
  * view_install. */
 void client_view_begin(struct client *client, bool knows_content);
 int client_view_load(struct client *client, struct bytes records);
+/* Notes that a step could not be installed, so that the next load relies less on the old view. */
+void client_view_doubt(struct client_view *view);
 
 /* Returns whether no replica can answer now or soon. The caller holds the mutex. */
 bool nobody_answers(const struct client *client);
