@@ -28,8 +28,9 @@ add_executable(judge judge.c)
 target_link_libraries(judge PRIVATE pact_sim)
 
 # The checker of histories judges right, a seed says all of a run, replicas find their ensemble, and a token
-# admits one host. test_cases scripts the faults that seeds once found.
-foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_actions)
+# admits one host. test_cases scripts the faults that seeds once found, test_runtime snapshots and full disks, and
+# test_actions what the runtime and Zab tell each other.
+foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime test_actions)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})
@@ -39,6 +40,7 @@ endforeach()
 target_link_libraries(sim_test_hosts PRIVATE pact_setup)
 sim_wrap(sim_test_hosts PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_hosts.c)
 sim_wrap(sim_test_actions PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_actions.c)
+sim_wrap(sim_test_runtime PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_runtime.c)
 
 function(sim_test name)
   add_test(NAME sim.${name} COMMAND sim ${ARGN})
@@ -51,13 +53,15 @@ sim_test(desertion --replicas 5 --faults 1048576 --no-files --seeds 1:24)
 sim_test(stalls --scene 7 --seeds 1:6)
 # A disk stalls and then is full, so a replica loses entries that it has applied.
 sim_test(stalled_and_full --faults 10240 --no-files --seeds 1:12)
+sim_test(combined --combined --no-files --seeds 1:12)
 sim_test(slow --slow --count 32)
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 add_dependencies(fast sim)
 add_test(NAME sim.fresh COMMAND sim --count 5000)
 add_test(NAME sim.fresh_slow COMMAND sim --slow --count 2000)
-set_tests_properties(sim.fresh sim.fresh_slow PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
+add_test(NAME sim.fresh_combined COMMAND sim --combined --count 2000)
+set_tests_properties(sim.fresh sim.fresh_slow sim.fresh_combined PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
 
 if(PACT_SANITIZE OR NOT PACT_PLANTED)
   return() # planted bugs tell a sanitizer nothing

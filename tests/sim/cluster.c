@@ -56,6 +56,11 @@ uint64_t cluster_pause_us(struct cluster *cluster, uint64_t from_ms, uint64_t to
     return pick_between(cluster, from_ms, to_ms) * MS * (cluster->options.regions ? 10 : cluster->options.slow ? 4 : 1);
 }
 
+bool cluster_is_alone(const struct cluster *cluster)
+{
+    return cluster->now_us < cluster->alone_until_us;
+}
+
 /* --- the trace --- */
 
 uint64_t fingerprint(const void *at, size_t len, uint64_t seed)
@@ -233,6 +238,22 @@ static bool step(struct cluster *cluster, uint64_t until_us)
     return true;
 }
 
+/* Only a single replica goes on leading while its disk is full, so a quarter of the seeds begin with one. Half of
+ * those get no further members, whose arrival can end a wedge. */
+static void choose_combined(struct cluster *cluster)
+{
+    struct cluster_options *options = &cluster->options;
+    if (chance(cluster, 250))
+        cluster->alone_until_us = pick_between(cluster, 10000, 34000) * MS;
+    if (options->servers == 0)
+        cluster->server_count = cluster->alone_until_us != 0 || chance(cluster, 600) ? 3 : 5;
+    options->members = options->liveness = true;
+    options->small_disks = false;
+    options->faults = 1u << KILL | 1u << POWER | 1u << MID_TURN | 1u << PAUSE | 1u << SLOW_DISK;
+    options->snapshot_every = (uint32_t)pick_between(cluster, 10, 40);
+    cluster->counter_last = 0; /* Short terms would end every wedge. */
+}
+
 static void build(struct cluster *cluster, const struct cluster_options *options, struct outcome *outcome)
 {
     static const unsigned sizes[] = {3, 5, 7, 3, 5};
@@ -256,6 +277,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     if (chance(cluster, 300) && !options->regions && !options->slow) /* The small requests of a run then wait too. */
         cluster->intake_bytes = pick_between(cluster, 1, 4 * (uint64_t)KIB);
     cluster->syncs_in_loop = options->slow != SLOW_STALLS && mix(options->seed + 2) % 2 == 0;
+    if (options->combined)
+        choose_combined(cluster);
     if (options->slow) {
         cluster->options = (struct cluster_options){.slow = options->slow,
                                                     .calm = true,

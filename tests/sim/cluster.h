@@ -16,6 +16,7 @@
  *   files/      programs that use open files, and the rules of writing (files.h)
  *   zk*.c       ZooKeeper's clients, who take a lock and change replicas; tcp.c: their connections
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
+ *               faults_combined.c: the faults that only the combined scene has
  *   slow.c      disks and links that stay slow; carrier.c: the real links of those runs
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
  * The same seed gives the same run: no address, no real clock, no other chance enters. */
@@ -66,6 +67,7 @@ struct cluster_options {
     bool small_disks;        /* the replicas keep all history, on disks that it soon fills */
     bool files;              /* programs use open files on the mounts that may write to the root */
     bool regions;            /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
+    bool combined;           /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */
     enum slow_scene slow;    /* It takes the place of all other faults, and decides the duration. */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
@@ -89,7 +91,8 @@ struct cluster_counts {
     uint64_t drafts, resumed_drafts, cut_drafts;     /* used; of those, under a later leader; ended unused */
     uint64_t steps, reloads, told, holds, let_go;    /* of views: installed; replaced; changes; answered; asked for */
     uint64_t history_drops, full_disks, failed_installs; /* by stores; times out of space; snapshots not stored */
-    uint64_t programs, commits, counted, restored;       /* of open files: ended well; done; steps; descriptors */
+    uint64_t overtaken_readers, full_leaders;      /* mounts that read during an installation; with entries to apply */
+    uint64_t programs, commits, counted, restored; /* of open files: ended well; done; steps; descriptors */
 };
 
 struct outcome {
@@ -142,6 +145,7 @@ struct cluster {
     unsigned server_count, mount_count;
     bool healed; /* The faults are over. */
     bool large_files, has_drafts;
+    uint64_t alone_until_us;  /* Replica 1 founds the ensemble alone, and the others come then; 0: all are founders. */
     bool syncs_in_loop;       /* A fast disk is synced as in an ensemble without ZooKeeper clients. */
     bool had_large_directory; /* The large files of a directory have exceeded LIMIT_LISTED_CONTENT_BYTES. */
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
@@ -171,6 +175,7 @@ bool chance(struct cluster *cluster, unsigned per_mille);
 uint64_t spread(struct cluster *cluster, uint64_t mean); /* roughly exponential, at most 8 × mean */
 /* Picks a pause between two actions of a client. Between regions it is longer, which keeps a long run cheap. */
 uint64_t cluster_pause_us(struct cluster *cluster, uint64_t from_ms, uint64_t to_ms);
+bool cluster_is_alone(const struct cluster *cluster); /* Only replica 1 exists so far. */
 
 void event_add(struct cluster *cluster, struct event event, uint64_t delay_us);
 /* What waits for a stalled end comes at this time instead. */

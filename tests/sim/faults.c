@@ -53,7 +53,9 @@ static unsigned index_of(const struct server *server)
 static void run_start(struct cluster *cluster, struct event *event)
 {
     struct server *server = cluster->servers[event->other];
-    if (server_life(server) == 0 && !cluster->healed)
+    if (event->other > 0 && cluster_is_alone(cluster))
+        event_add(cluster, *event, cluster->alone_until_us - cluster->now_us);
+    else if (server_life(server) == 0 && !cluster->healed)
         server_start(server);
 }
 
@@ -427,6 +429,8 @@ struct faults *faults_new(struct cluster *cluster)
     faults->pace_us = pick_between(cluster, 300, 4000) * MS;
     if (cluster->options.faults)
         faults->pace_us = 300 * MS + faults->pace_us / 4;
+    if (cluster->options.combined) /* That scene has further faults, and the ensemble must work between them. */
+        faults->pace_us *= 5;
     faults->heal_us = pick_between(cluster, 200, 3000) * MS;
     faults->on_leader = (unsigned)pick(cluster, 700);
     if (chance(cluster, 500) && !cluster->options.regions) /* A duplicate would arrive before the original. */
@@ -435,6 +439,8 @@ struct faults *faults_new(struct cluster *cluster)
         later(cluster, run_start, i, 0, 0, pick(cluster, 400 * MS));
     if (!cluster->options.calm)
         later(cluster, run_fault, 0, 0, 0, FIRST_US);
+    if (cluster->options.combined)
+        faults_combine(cluster);
     if (cluster->options.liveness)
         later(cluster, run_heal, 0, 0, 0, cluster->options.duration_ms / 2 * MS);
     return faults;

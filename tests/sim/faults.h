@@ -41,6 +41,15 @@ void faults_freeze(struct cluster *cluster, unsigned index);
 /* The log is about to be cut: the disk may be full just then, which chance alone hardly ever brings about. */
 void faults_at_truncation(struct cluster *cluster, struct server *server);
 
+/* Adds late links, briefly full disks and outages of a site, for cluster_options.combined. */
+void faults_combine(struct cluster *cluster);
+
+/* A follower is about to accept its leader's epoch. If it needs a snapshot, that answer may be late. */
+void faults_at_promise(struct cluster *cluster, unsigned follower, unsigned leader);
+
+/* A leader is about to announce a snapshot. The snapshot comes slowly, or only when another replica leads. */
+void faults_at_snapshot(struct cluster *cluster, unsigned leader, unsigned follower);
+
 /* A session has logged the first part of a large request: the leader or the session's mount may end before the last. */
 void faults_at_draft(struct cluster *cluster, uint64_t session);
 

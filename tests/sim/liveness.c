@@ -34,6 +34,7 @@ static void set_ways(struct cluster *cluster, unsigned from, unsigned to, bool c
 {
     network_cut(cluster, from, to, cut);
     network_clog(cluster, from, to, 0);
+    network_delay(cluster, from, to, (struct lateness){0});
 }
 
 /* A replica that is not well is cut off from those that are, in one way or both; or it reaches them all, however broken

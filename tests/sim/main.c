@@ -29,6 +29,8 @@ static const char usage[] =
     "  --regions       the replicas are 160 ms apart, and lose 1 % of their packets\n"
     "  --slow          disks or links become slow and stay so, in place of all other faults\n"
     "  --scene N       as --slow, with this enum slow_scene of cluster.h\n"
+    "  --combined      late links, snapshots, stalls, briefly full disks, crashes and changes of members at once,\n"
+    "                  with --liveness\n"
     "  --no-files      no program uses open files\n"
     "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
     "  --duration MS\n"
@@ -74,13 +76,14 @@ static void print_counts(uint64_t seeds, const struct cluster_counts *c, double 
            " resumed, %" PRIu64 " cut; views: %" PRIu64 " steps, %" PRIu64 " loaded, %" PRIu64 " changes told, %" PRIu64
            " holds, %" PRIu64 " let go; open files: %" PRIu64 " programs, %" PRIu64 " commits, %" PRIu64
            " counted, %" PRIu64 " restored; space: %" PRIu64 " drops of history, %" PRIu64 " full disks, %" PRIu64
-           " snapshots not stored\n",
+           " snapshots not stored, %" PRIu64 " leaders full with entries to apply; %" PRIu64
+           " readers overtaken by a snapshot\n",
            seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written,
            c->unknown, c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots,
            c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->client_locks,
            c->client_expiries, c->changes, c->denied, c->drafts, c->resumed_drafts, c->cut_drafts, c->steps, c->reloads,
            c->told, c->holds, c->let_go, c->programs, c->commits, c->counted, c->restored, c->history_drops,
-           c->full_disks, c->failed_installs);
+           c->full_disks, c->failed_installs, c->full_leaders, c->overtaken_readers);
 }
 
 static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts *sum)
@@ -203,6 +206,9 @@ static bool parse_option(struct run *run, int option)
         run->slow = true;
         run->options.slow = (enum slow_scene)strtoul(optarg, NULL, 10);
         return run->options.slow >= SLOW_MINORITY && run->options.slow <= SLOW_STALLS;
+    case 'A':
+        run->options.combined = run->liveness = true;
+        return true;
     case 'n':
         run->options.files = false;
         return true;
@@ -223,27 +229,17 @@ static bool parse_option(struct run *run, int option)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},
-        {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},
-        {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},
-        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},
-        {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},
-        {"regions", no_argument, NULL, 'R'},
-        {"slow", no_argument, NULL, 'w'},
-        {"no-files", no_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},
-        {"small-disks", no_argument, NULL, 'D'},
-        {"count", required_argument, NULL, 'C'},
-        {"scene", required_argument, NULL, 'W'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
+        {"slow", no_argument, NULL, 'w'},           {"no-files", no_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},          {"small-disks", no_argument, NULL, 'D'},
+        {"count", required_argument, NULL, 'C'},    {"scene", required_argument, NULL, 'W'},
+        {"combined", no_argument, NULL, 'A'},       {NULL, 0, NULL, 0},
     };
     struct run run = {.options.files = true, .jobs = 1};
     int option;

@@ -16,21 +16,26 @@ WRAP(members_change);
 
 /* --- lists --- */
 
-/* Until a list is logged, the list from the first command line applies. */
-static void read_list(const struct cluster *cluster, struct bytes text, struct membership *members)
+static void list_machines(uint32_t count, struct membership *members)
 {
-    if (text.len > 0) {
-        int code = membership_read(text, members);
-        assert(code == ERR_OK);
-        return;
-    }
     members->count = 0;
-    for (uint32_t id = 1; id <= cluster->server_count; id++) {
+    for (uint32_t id = 1; id <= count; id++) {
         struct listed listed = {.id = id, .vote = MEMBER_VOTES, .any = true, .place = {.host = SERVER_HOST}};
         listed.place.peer_port = (uint16_t)id;
         listed.place.client_port = (uint16_t)(CLIENT_PORTS + id);
         membership_put(members, &listed);
     }
+}
+
+/* Until a list is logged, the list from the founders' command line applies. */
+static void read_list(const struct cluster *cluster, struct bytes text, struct membership *members)
+{
+    if (text.len == 0) {
+        list_machines(cluster->alone_until_us != 0 ? 1 : cluster->server_count, members);
+        return;
+    }
+    int code = membership_read(text, members);
+    assert(code == ERR_OK);
 }
 
 static void find_voters(const struct cluster *cluster, struct bytes text, struct zab_list *list)
@@ -86,6 +91,8 @@ void members_choose_list(struct server *server)
     const struct item *item;
     uint64_t lists = 1;
     read_list(cluster, (struct bytes){0}, &chosen);
+    if (!membership_find(&chosen, server->id))
+        list_machines(cluster->server_count, &chosen);
     for (size_t i = 0; (item = check_entry(cluster, i)) != NULL; i++) {
         item_decode(cluster, item, &entry);
         if (entry.request.kind != OP_SET_MEMBERS || entry.session != 0)
@@ -166,6 +173,8 @@ void members_turn(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
     struct membership members;
+    if (cluster_is_alone(cluster))
+        return;
     read_list(cluster, check_membership(cluster), &members);
     for (uint32_t id = 1; id <= cluster->server_count; id++)
         if (!membership_find(&members, id))

@@ -312,7 +312,10 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
 
 static void start_idle_client(struct mount *mount, const char *servers)
 {
-    const struct client_options options = {.servers = servers, .view = "/", .keys.name = mount->key_name};
+    const struct client_options options = {.servers = servers,
+                                           .view = mount->asks_only ? NULL : "/",
+                                           .asks_only = mount->asks_only,
+                                           .keys.name = mount->key_name};
     char text[256];
     struct process *before = process_enter(&mount->process);
     const int code = client_new(&options, &mount->client, text, sizeof text);
@@ -383,10 +386,12 @@ void mount_leaves(struct mount *mount)
 void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed)
 {
     struct cluster *cluster = mount->cluster;
-    if (mount->has_programs && mount->done_called_us < since_us)
+    const bool has_access = secrets_open_since(check_secrets(cluster), mount->key_name) <= committed;
+    const bool must_write = mount->has_programs || (cluster->options.combined && has_access);
+    if (must_write && mount->done_called_us < since_us)
         violated(cluster, "Liveness", "no write of mount %u was committed since all is well", mount->index);
     files_settled(mount);
-    if (mount->position < committed && secrets_open_since(check_secrets(cluster), mount->key_name) <= committed)
+    if (mount->position < committed && has_access)
         violated(cluster, "Liveness", "mount %u stands at %" PRIx64 ", but %" PRIx64 " was committed long ago",
                  mount->index, mount->position, committed);
 }

@@ -18,6 +18,7 @@ struct mount {
     uint64_t key_name;    /* KEY_OF_MOUNT, or an enum tree_key */
     bool has_programs;    /* It uses the registers and locks in the root; else only the tree of tree.c. */
     bool content_at_open; /* as in client_options */
+    bool asks_only;       /* as in client_options; for mount_restart_idle */
     bool replays;         /* It has no view. */
 
     struct client *client;

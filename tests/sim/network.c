@@ -10,6 +10,8 @@ enum { LOSS_NOTICED_MS = 500 }; /* The next heartbeat or ping shows that a frame
 
 enum {
     REDIAL_US = 40 * MS,
+    HOLD_UP_MOST_US = 900 * MS,  /* by one message; a real link shows progress within a large one */
+    BACKLOG_MOST_US = 5000 * MS, /* of a late way; a real sender stops when its queue is full */
     REGIONS_TRIP_US = 160 * MS,
     REGIONS_LOSS_PER_MILLE = 10,
     TCP_TIMEOUT_MIN_US = 200 * MS, /* Linux adds at least this to the round trip before it sends a segment again. */
@@ -26,6 +28,7 @@ struct way {
     uint64_t rate; /* bytes a second; 0: no limit */
     uint64_t clogged_until_us, last_arrival_us;
     uint64_t resent_us; /* A segment that TCP has sent again arrives then, and nothing overtakes it. */
+    struct lateness lateness;
 };
 
 struct wire {
@@ -84,11 +87,18 @@ static uint64_t delay(struct cluster *cluster)
     return config->delay_us + pick(cluster, config->jitter_us + 1);
 }
 
+static bool is_late(const struct cluster *cluster, const struct way *way)
+{
+    return cluster->now_us < way->lateness.until_us;
+}
+
 /* Returns the time that a packet takes. Between regions, TCP notices a lost segment when the next ping is acknowledged,
  * and waits a quarter of a round trip more. Each further loss of that segment costs a timeout, which doubles. */
 static uint64_t transit(struct cluster *cluster, unsigned from, unsigned to)
 {
     struct way *way = way_of(cluster, from, to);
+    if (is_late(cluster, way))
+        return way->lateness.latency_us + delay(cluster);
     if (!cluster->options.regions || from >= SERVERS_MAX || to >= SERVERS_MAX)
         return delay(cluster);
     uint64_t at_us = cluster->now_us + REGIONS_TRIP_US / 2 + delay(cluster);
@@ -139,10 +149,12 @@ static void add(struct cluster *cluster, void (*run)(struct cluster *, struct ev
 /* This end has given the link up: the other one hears of it, or no more of anything. */
 static void leave(struct cluster *cluster, unsigned end, unsigned other, uint32_t link)
 {
-    if (!way_of(cluster, end, other)->cut && end_alive(cluster, end))
+    const struct way *way = way_of(cluster, end, other);
+    const uint64_t late_us = is_late(cluster, way) ? arrival(cluster, end, other) - cluster->now_us : 0;
+    if (!way->cut && end_alive(cluster, end))
         add(cluster, run_reset, other, end, link,
-            cluster->carriers ? arrival(cluster, end, other) - cluster->now_us : delay(cluster));
-    add(cluster, run_check, other, end, link, cluster->network->config.silence_us);
+            cluster->carriers ? arrival(cluster, end, other) - cluster->now_us : late_us + delay(cluster));
+    add(cluster, run_check, other, end, link, late_us + cluster->network->config.silence_us);
     if (end < SERVERS_MAX && other < SERVERS_MAX)
         dial_later(cluster, end, other, REDIAL_US / 4);
 }
@@ -175,7 +187,8 @@ bool network_flows(const struct cluster *cluster, unsigned from, unsigned to, ui
     const struct way *way = way_of(cluster, from, to);
     uint64_t until_us;
     return network_up(cluster, to, from) && hears(cluster, to, from) && !end_stalled(cluster, to, &until_us) &&
-           way->clogged_until_us <= cluster->now_us && way->last_arrival_us <= cluster->now_us + within_us;
+           !is_late(cluster, way) && way->clogged_until_us <= cluster->now_us &&
+           way->last_arrival_us <= cluster->now_us + within_us;
 }
 
 /* The end has been silent for long, if it still is. */
@@ -389,6 +402,14 @@ static void run_lost(struct cluster *cluster, struct event *event)
         network_lose(cluster, event->end, event->other);
 }
 
+static void hold_up_way(const struct cluster *cluster, struct way *way, size_t bytes)
+{
+    if (!is_late(cluster, way))
+        return;
+    const uint64_t free_us = way->last_arrival_us + number_min(bytes * 1000000 / way->lateness.rate, HOLD_UP_MOST_US);
+    way->last_arrival_us = number_max(way->last_arrival_us, number_min(free_us, cluster->now_us + BACKLOG_MOST_US));
+}
+
 void network_send(struct cluster *cluster, unsigned from, unsigned to, struct packet *packet)
 {
     struct side *side = side_of(cluster, from, to);
@@ -418,6 +439,7 @@ void network_send(struct cluster *cluster, unsigned from, unsigned to, struct pa
         event_add(cluster, event, delay(cluster) + pick(cluster, 3000 * MS));
     }
     event_add(cluster, event, arrival(cluster, from, to) - cluster->now_us);
+    hold_up_way(cluster, way_of(cluster, from, to), packet->len);
 }
 
 /* --- faults --- */
@@ -441,6 +463,11 @@ bool network_is_cut(const struct cluster *cluster, unsigned from, unsigned to)
 void network_clog(struct cluster *cluster, unsigned from, unsigned to, uint64_t for_us)
 {
     way_of(cluster, from, to)->clogged_until_us = cluster->now_us + for_us;
+}
+
+void network_delay(struct cluster *cluster, unsigned from, unsigned to, struct lateness lateness)
+{
+    way_of(cluster, from, to)->lateness = lateness;
 }
 
 void network_narrow(struct cluster *cluster, unsigned from, unsigned to, uint64_t rate)

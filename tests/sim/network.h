@@ -72,6 +72,13 @@ void network_lose(struct cluster *cluster, unsigned end, unsigned other); /* Thi
 
 void network_cut(struct cluster *cluster, unsigned from, unsigned to, bool cut); /* one way */
 void network_clog(struct cluster *cluster, unsigned from, unsigned to, uint64_t for_us);
+/* Makes a way late. The link stays up, and its end arrives after the messages that are on their way. */
+struct lateness {
+    uint64_t latency_us;
+    uint64_t rate; /* Bytes a second. A message holds up the later ones for its size, except those that are urgent. */
+    uint64_t until_us;
+};
+void network_delay(struct cluster *cluster, unsigned from, unsigned to, struct lateness lateness);
 /* Limits a way to so many bytes a second. What is sent faster waits in a queue. */
 void network_narrow(struct cluster *cluster, unsigned from, unsigned to, uint64_t rate);
 bool network_is_cut(const struct cluster *cluster, unsigned from, unsigned to);

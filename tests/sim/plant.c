@@ -2,6 +2,7 @@
 #include "tests/sim/plant.h"
 
 #include "fs/mount/buffer/plant.h"
+#include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/loop/attachment.h"
@@ -34,6 +35,9 @@ WRAP(zk_stand_in);
 WRAP(attach_send_away);
 WRAP(attach_request);
 WRAP(attach_stream);
+WRAP(attach_withdrawn);
+WRAP(pipeline_retry);
+WRAP(start_release_state);
 WRAP(leaving_take_listed);
 WRAP(view_write_change);
 WRAP(view_write_passage);
@@ -76,6 +80,21 @@ void __wrap_session_table_number(struct session_table *table, const struct state
 void __wrap_session_table_withdraw(struct session_table *table, const struct state *state)
 {
     (PLANTED(NUMBERS_SURVIVE_TERM) ? number_new_sessions : __real_session_table_withdraw)(table, state);
+}
+
+void __wrap_attach_withdrawn(struct replica *replica, uint64_t zxid)
+{
+    __real_attach_withdrawn(replica, zxid);
+    if (PLANTED(NUMBERS_RESET_WHEN_FULL))
+        session_table_withdraw(&replica->session_table, replica->state);
+}
+
+bool __wrap_pipeline_retry(struct replica *replica, uint64_t now_ms)
+{
+    const bool has_space = __real_pipeline_retry(replica, now_ms);
+    if (has_space && PLANTED(NUMBERS_RESET_WHEN_FULL))
+        replica->leader.taking_over = false;
+    return has_space;
 }
 
 /* --- the lives of sessions --- */
@@ -161,6 +180,13 @@ void __wrap_attach_request(struct replica *replica, struct attachment *attachmen
     if (PLANTED(ATTACHED_BEHIND) && attach->view)
         heard.stamp_ns = (int64_t)(heard.applied = heard.seen = 0);
     __real_attach_request(replica, attachment, &heard);
+}
+
+/* At the first chunk there is no loader yet. */
+void __wrap_start_release_state(struct replica *replica)
+{
+    if (!PLANTED(READERS_SURVIVE_SNAPSHOT) || !replica->ensemble.install.loader)
+        __real_start_release_state(replica);
 }
 
 static uint64_t appended(const struct replica *replica)

@@ -43,6 +43,8 @@ enum sim_bug {
     SIM_NO_LEASE,                 /* a replica serves a ZooKeeper client whose session no leader confirms */
     SIM_NO_STAND_IN,              /* nobody ends a lease while the loop waits for the disk */
     SIM_LAG_NOT_TOLD,             /* a mount does not learn that it is behind */
+    SIM_READERS_SURVIVE_SNAPSHOT, /* a mount that came during an installation keeps its view of the old tree */
+    SIM_NUMBERS_RESET_WHEN_FULL,  /* a full disk resets the numbers, although durable entries wait to be applied */
 };
 extern enum sim_bug sim_planted;
 #define PLANTED(name) (sim_planted == SIM_##name)

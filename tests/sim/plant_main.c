@@ -43,8 +43,9 @@ struct bug {
 #define FILES(bug, by) .checker = (by), .name = "files:" #bug, .written = WRITTEN_BUG_##bug, .run.files = true
 #define F(fault)       (1u << (fault))
 
-/* BUG_OLD_ENTRY is not among them: whoever leaves a leader resets the link to it, so that nothing of an older term is
- * on its way any more. What it guards against comes only through a link that lets it through. */
+/* A follower resets the link only to a leader that is silent. It keeps the link to a leader that it leaves for another
+ * reason, so messages of an older term can still arrive. The late links of the combined scene bring such messages.
+ * BUG_OLD_ENTRY is not among these bugs, because no check of the simulator has found it. */
 static const struct bug bugs[] = {
     {ZAB(ACK_BEFORE_FSYNC, "Durability"), .first_seed = 69},
     {ZAB(EPOCH_BEFORE_HISTORY, "Epochs"), .text = "history"},
@@ -74,6 +75,9 @@ static const struct bug bugs[] = {
     {ZAB(REMEMBERED_STALL, "Failover"), .first_seed = 48, .run.slow = SLOW_SEQUEL},
     {ZAB(WAITS_FOR_OWN_DISK, "Stall"), .run.slow = SLOW_STALLS},
     {ZAB(EARLY_IN_STALL, "Durability"), .run = {.slow = SLOW_STALLS, .servers = 3}},
+    {ZAB(ANY_SNAPSHOT, "Log"), .text = "snapshot", .first_seed = 44, .run.combined = true},
+    {SIM(READERS_SURVIVE_SNAPSHOT, "View"), .first_seed = 8, .run.combined = true},
+    {SIM(NUMBERS_RESET_WHEN_FULL, "Liveness"), .first_seed = 14, .run.combined = true},
     {SIM(NO_LEASE, "Holders"), .first_seed = 113, .run.slow = SLOW_SEQUEL},
     {SIM(NO_STAND_IN, "Holders"), .first_seed = 201, .run.slow = SLOW_SEQUEL},
     {SIM(HEARTBEATS_WAIT, "Session"), .run.slow = SLOW_MOUNT},
@@ -189,7 +193,7 @@ static void run_seeds(const struct bug *bug, uint64_t from, uint64_t count)
     for (report.seed = from; report.seed < from + count; report.seed++) {
         struct cluster_options options = bug->run;
         options.seed = report.seed;
-        options.liveness |= report.seed % 3 == 0 && !options.faults;
+        options.liveness |= options.combined || (report.seed % 3 == 0 && !options.faults);
         options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
         setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = RUN_S}, NULL);
         cluster_run(&options, &outcome);

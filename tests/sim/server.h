@@ -38,7 +38,7 @@ void server_go_on(struct server *server);                  /* it stalls no more 
 void server_jump_clock(struct server *server, int64_t by_ns);
 void server_slow_disk(struct server *server, uint64_t sync_us);
 void server_fail_disk(struct server *server, uint64_t calls, uint64_t count, int error); /* errors of later calls */
-void server_fill_disk(struct server *server); /* another program takes the free space of a small disk */
+void server_fill_disk(struct server *server); /* another program takes all free space */
 void server_heal_disk(struct server *server);
 /* From now on a small disk is large enough for the tree, but not for its history. */
 void server_enlarge_disk(struct server *server);

@@ -8,6 +8,7 @@
 #include "replica/runtime/leader/predict.h"
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/mounts/views.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/wrap.h"
 #include "tests/support/error_name.h"
 
@@ -127,6 +128,18 @@ void __wrap_views_await(struct replica *replica, struct attachment *attachment, 
     __real_views_await(replica, attachment, zxid);
 }
 
+static void see_install(struct server *server, uint64_t zxid)
+{
+    const struct replica *replica = server->replica;
+    const struct attachment *lists[] = {replica->mounts.attachments, replica->mounts.idle};
+    for (size_t i = 0; i < 2; i++)
+        for (const struct attachment *each = lists[i]; each; each = each->next)
+            server->cluster->outcome->counts.overtaken_readers += each->subscriber != NULL;
+    if (zxid < store_last_zxid(replica->store))
+        violated(server->cluster, "Log", "replica %u is to install a snapshot of %llx, but its log ends at %llx",
+                 server->id, (unsigned long long)zxid, (unsigned long long)store_last_zxid(replica->store));
+}
+
 static void see_action(struct server *server, const struct zab *zab, const struct zab_action *action)
 {
     struct cluster *cluster = server->cluster;
@@ -137,6 +150,12 @@ static void see_action(struct server *server, const struct zab *zab, const struc
         server->role = (struct role){action->role == ZAB_LEADING, action->epoch, zab_last(zab), zab_committed(zab)};
     else if (action->kind == ZAB_FATAL)
         violated(cluster, "Fatal", "zab of replica %u cannot go on: %s", server->id, error_name(action->code));
+    else if (action->kind == ZAB_INSTALL_SNAPSHOT)
+        see_install(server, action->zxid);
+    else if (action->kind == ZAB_SEND && action->message.kind == ZAB_ACK_EPOCH)
+        faults_at_promise(cluster, server->index, action->peer - 1);
+    else if (action->kind == ZAB_FEED && action->snapshot)
+        faults_at_snapshot(cluster, server->index, action->peer - 1);
     else if (action->kind == ZAB_TRUNCATE && action->zxid < server->loaded)
         server->unchecked = true; /* The replica reads its state from the disk again. */
 }
@@ -154,7 +173,11 @@ void __wrap_zab_step(struct zab *zab, const struct zab_event *event, struct zab_
         server->delivered = server->loaded = event->zxid;
         server->unchecked = true;
     }
+    if (event->kind == ZAB_WITHDRAWN && zab_role(zab) == ZAB_LEADING)
+        server->cluster->outcome->counts.full_leaders += event->zxid > state_zxid(server->replica->state);
     __real_zab_step(zab, event, update);
     for (; next < update->count && !server->dead; next++)
         see_action(server, zab, &update->list[next]);
+    if (server->cluster->outcome->failed) /* An assertion of the runtime would hide the violation. */
+        update->count = 0;
 }

@@ -12,7 +12,10 @@
 #include "tests/sim/tree.h"
 #include "tests/support/error_name.h"
 
-enum { PREDICTED_WORDS = 40 }; /* The leader tries a write of this size before it logs it (predict.h). */
+enum {
+    PREDICTED_WORDS = 40, /* The leader tries a write of this size before it logs it (predict.h). */
+    PURGING_WORDS = 1024, /* Writes of this size soon end a segment, so that a follower needs a snapshot. */
+};
 
 /* --- the tree --- */
 
@@ -180,6 +183,13 @@ void work_submit(struct mount *mount, struct op new, const struct request *reque
     drafts_submitted();
 }
 
+static size_t register_words(const struct cluster *cluster)
+{
+    if (cluster->options.combined)
+        return PURGING_WORDS;
+    return cluster->options.grants ? PREDICTED_WORDS : 1;
+}
+
 static void put_or_swap(struct mount *mount, bool swap)
 {
     unsigned key = (unsigned)pick(mount->cluster, KEYS);
@@ -188,8 +198,8 @@ static void put_or_swap(struct mount *mount, bool swap)
     char name[3];
     key_name(key, name);
     struct op op = {.type = swap && node ? DO_SWAP : DO_PUT, .key = key, .value = check_next_uid(mount->cluster)};
-    const uint64_t content[PREDICTED_WORDS] = {op.value};
-    const struct bytes data = {content, mount->cluster->options.grants ? sizeof content : sizeof op.value};
+    const uint64_t content[PURGING_WORDS] = {op.value};
+    const struct bytes data = {content, register_words(mount->cluster) * sizeof op.value};
     const struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = data}};
     struct request ops[2] = {{.kind = OP_CREATE}, {.kind = OP_WRITE}};
     ops[0].create = (struct op_create){.at = below_root(name), .kind = KIND_FILE, .mode = 0644, .open_existing = true};
