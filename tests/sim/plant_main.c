@@ -45,7 +45,7 @@ struct bug {
 
 /* A follower resets the link only to a leader that is silent. It keeps the link to a leader that it leaves for another
  * reason, so messages of an older term can still arrive. The late links of the combined scene bring such messages.
- * BUG_OLD_ENTRY is not among these bugs, because no check of the simulator has found it. */
+ * BUG_OLD_ENTRY is not among these bugs, because an assertion in history_append stops it before any check can. */
 static const struct bug bugs[] = {
     {ZAB(ACK_BEFORE_FSYNC, "Durability"), .first_seed = 69},
     {ZAB(EPOCH_BEFORE_HISTORY, "Epochs"), .text = "history"},
