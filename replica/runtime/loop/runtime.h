@@ -8,11 +8,14 @@
  * snapshots (checkpoint.c), the syncs of a slow disk (log_sync.h), and the stand-in for a loop that waits for the disk
  * (stand_in.h).
  *
- *  1. Nothing is applied, streamed to mounts or answered before it is committed, and durable here.
+ *  1. Nothing is streamed to mounts or answered before it is committed. It is durable here too, unless the disk stalls
+ *     (replica/zab/stall.c).
  *  2. `recent` has every entry that is appended and not yet applied, except those that pipeline.c reads from the log.
  *  3. A stream has no gap: it sends what follows `position` and nothing else.
  *  4. A link may go down inside any send, so attachment->peer must be checked again after each send.
- *  5. A replica answers mounts only while it is `serving`, which means leading or following in Zab's broadcast phase.
+ *  5. A replica takes requests only while it is `serving`, which means leading or following in Zab's broadcast phase.
+ *     Without a leader, a mount can still read the committed tree (views.h).
+ *  6. A peer's message changes the log, a snapshot or an epoch only through an action of Zab.
  */
 #ifndef PACT_RUNTIME_H
 #define PACT_RUNTIME_H
