@@ -33,3 +33,6 @@ if(NOT PACT_SANITIZE)
   add_test(NAME search.planted COMMAND zab_search planted)
   set_tests_properties(search.planted PROPERTIES LABELS "search;default" TIMEOUT 600)
 endif()
+
+add_test(NAME search.replay COMMAND zab_search MINORITY write:1 sync:1)
+set_tests_properties(search.replay PROPERTIES LABELS "search;default" PASS_REGULAR_EXPRESSION "sync:1\n.*WRONG: Majority")
