@@ -27,8 +27,11 @@ static bool is_number_within(const char *text, uint64_t least, uint64_t most)
     return number >= least && number <= most;
 }
 
+/* nginx would take a port without a host, such as 8080, for the address 0.0.31.144. */
 static bool is_ipv4_or_name(const char *host)
 {
+    if (consists_of(host, DIGITS))
+        return false;
     if (consists_of(host, DIGITS "."))
         return inet_aton(host, &(struct in_addr){0}) != 0;
     return consists_of(host, LETTERS CAPITALS DIGITS ".-_") && *host != '.' && strstr(host, "..") == NULL &&

@@ -9,7 +9,7 @@ echo "# addresses"
 good=(127.0.0.1 localhost:65535 '[::1]' '[::ffff:127.0.0.1]:80 weight=2' 'unix:/run/a:b.sock backup'
     '127.0.0.1:81  max_fails=0 fail_timeout=1m30s max_conns=9 down')
 bad=('' :80 127.0.0.1: 127.0.0.1:0 127.0.0.1:65536 127.0.0.1:http '127.0.0.1 :80' '127.0.0.1 127.0.0.2:80' 127.0.0.:80 127.0.0.256
-    127.0.0.1/8 ::1:80 '[::1' '[]:80' '[::1]80' '[1:2]' http://localhost .localhost '$HOST:80' unix: "unix:/$(printf %0200d 0)"
+    8080 '8080 weight=2' 127.0.0.1/8 ::1:80 '[::1' '[]:80' '[::1]80' '[1:2]' http://localhost .localhost '$HOST:80' unix: "unix:/$(printf %0200d 0)"
     'localhost '{weight,weight=,weight=0,max_fails=x,fail_timeout=s,backup=1} "localhost a=$(printf %05000d 0)" $'localhost\nlocalhost')
 mkdir "$a/web"
 for i in "${!good[@]}"; do
