@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "fs/client/servers.h"
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
@@ -12,16 +13,26 @@
 
 static const char marker[] = "# pactfs rewrites this file when the members change. Delete this line to stop that.\n";
 
-/* Joins the lines into one comma-separated list, in place, and leaves out the comments. */
+/* Takes the next line out of *rest, and returns its addresses without blanks, a comment and a last comma. */
+static char *take_line(char **rest)
+{
+    char *line = strsep(rest, "\n");
+    line[strcspn(line, "#")] = '\0';
+    text_tighten(line, ",");
+    const size_t len = strlen(line);
+    if (len > 0 && line[len - 1] == ',')
+        line[len - 1] = '\0';
+    return line;
+}
+
+/* Joins the lines into one comma-separated list, in place. */
 static void join_lines(char *text)
 {
-    char *to = text, *rest = NULL;
-    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        line += strspn(line, " \t");
+    char *to = text;
+    for (char *rest = text; rest != NULL;) {
+        const char *line = take_line(&rest);
         const size_t len = strlen(line);
-        if (len == 0 || *line == '#')
-            continue;
-        if (to != text)
+        if (len > 0 && to != text)
             *to++ = ',';
         memmove(to, line, len);
         to += len;
@@ -49,8 +60,27 @@ int server_file_read(const char *path, char *list, size_t cap, char *text, size_
     if (code != ERR_OK)
         return code;
     join_lines(list);
-    text_tighten(list, ",");
     return *list != '\0' ? ERR_OK : error_say(ERR_INVALID, text, text_len, "%s names no server", path);
+}
+
+int server_file_check(const char *path, char *text, size_t text_len)
+{
+    char content[SERVERS_TEXT_BYTES], reason[2 * SERVER_ADDRESS_BYTES];
+    struct servers servers;
+    size_t count = 0;
+    const int code = read_content(path, content, sizeof content, text, text_len);
+    char *rest = code == ERR_OK ? content : NULL;
+    for (size_t number = 1; rest != NULL; number++) {
+        const char *line = take_line(&rest);
+        if (*line == '\0')
+            continue;
+        if (servers_read(&servers, line, 0, reason, sizeof reason) != ERR_OK)
+            return error_say(ERR_INVALID, text, text_len, "%s:%zu: %s", path, number, reason);
+        count += servers.count;
+        if (count > LIMIT_SERVERS)
+            return error_say(ERR_INVALID, text, text_len, "%s:%zu: more than %u servers", path, number, LIMIT_SERVERS);
+    }
+    return code;
 }
 
 char *server_file_format(const char *list)

@@ -379,7 +379,8 @@ static void check_servers(const char *servers, bool patient)
 static const char *read_server_file(const char *path)
 {
     char list[SERVERS_TEXT_BYTES], text[512];
-    if (server_file_read(path, list, sizeof list, text, sizeof text) != ERR_OK)
+    if (server_file_read(path, list, sizeof list, text, sizeof text) != ERR_OK ||
+        server_file_check(path, text, sizeof text) != ERR_OK)
         usage_error("%s", text);
     return kept_copy(list);
 }

@@ -101,12 +101,23 @@ static bool read_own_replica(const char *config_dir, char address[SERVERS_TEXT_B
     return id != 0 && address_is_here(address);
 }
 
+/* Returns an exit code for the file from which `list` was read. In place of addresses, it may name a data directory. */
+static int check_server_file(const char *path, const char *list)
+{
+    char text[PATH_MAX];
+    if (strncmp(list, "embedded:", strlen("embedded:")) == 0 || server_file_check(path, text, sizeof text) == ERR_OK)
+        return EXIT_DONE;
+    fail("%s", text);
+    return EXIT_USAGE;
+}
+
 /* Reads the servers from the files of the configuration. A file that the user may not open is ignored. */
 static int find_configured_servers(struct tool *tool)
 {
     char text[PATH_MAX];
     char *path = mem_format("%s/servers", tool->config_dir);
     const int code = server_file_read(path, tool->listed, sizeof tool->listed, text, sizeof text);
+    const int status = code == ERR_OK ? check_server_file(path, tool->listed) : EXIT_DONE;
     free(path);
     if (code != ERR_OK && code != ERR_NO_NODE)
         return fail("%s", text);
@@ -114,7 +125,7 @@ static int find_configured_servers(struct tool *tool)
     const bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed) ||
                            read_own_replica(tool->config_dir, tool->listed);
     tool->servers = is_listed ? tool->listed : DEFAULT_SERVERS;
-    return EXIT_DONE;
+    return status;
 }
 
 int find_servers(struct tool *tool)
@@ -126,10 +137,11 @@ int find_servers(struct tool *tool)
         return find_configured_servers(tool);
     if (strncmp(tool->servers, FILE_PREFIX, strlen(FILE_PREFIX)) != 0)
         return EXIT_DONE;
-    if (server_file_read(strchr(tool->servers, '/'), tool->listed, sizeof tool->listed, text, sizeof text) != ERR_OK)
+    const char *path = strchr(tool->servers, '/');
+    if (server_file_read(path, tool->listed, sizeof tool->listed, text, sizeof text) != ERR_OK)
         return fail("%s", text);
     tool->servers = tool->listed;
-    return EXIT_DONE;
+    return check_server_file(path, tool->listed);
 }
 
 void tool_update_servers(const struct tool *tool, const char *list)

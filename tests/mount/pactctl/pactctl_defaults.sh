@@ -28,6 +28,8 @@ rm -rf "$DATA"
 start_pactd --key "$WORK/keys/replica.key"
 printf '# the cluster\n\n  %s\r\n127.0.0.1:7183, 127.0.0.1:7184\n' "$SERVERS" >/etc/pactfs/servers
 gives "servers and key of /etc/pactfs" /there "$bare" create /there
+printf '127.0.0.1:7183,\n127.0.0.1:7184, # rack 1, left\n%s# rack 2' "$SERVERS" >/etc/pactfs/servers
+gives "a line may end with a comma or a comment" there "$bare" ls
 check "  status, too" grep -q '^leader' <("$bare" status)
 gives "the environment's servers win" there env PACTFS_SERVERS="$SERVERS" "$bare" ls
 exits 1 "no replica can be reached" env PACTFS_SERVERS=127.0.0.1:7185 timeout 30 "$bare" ls
@@ -47,8 +49,13 @@ exits 1 "the key does not match: /etc/pactfs/mount.key" "$bare" -s "$SERVERS" st
 echo "# a list that is none"
 echo '# nobody' >/etc/pactfs/servers
 exits 1 "/etc/pactfs/servers names no server" "$bare" ls
-echo 'over there' >/etc/pactfs/servers
-exits 2 "not an address (HOST:PORT): 'over there'" "$bare" ls
+printf '# rack 1\n\n127.0.0.1:7182\nover there\n' >/etc/pactfs/servers
+refusal="/etc/pactfs/servers:4: not an address (HOST:PORT): 'over there'"
+exits 2 "$refusal" "$bare" ls
+exits 2 "$refusal" "$bare" -s file:/etc/pactfs/servers ls
+exits 2 "$refusal" "$PACT_BIN/pactfs" file:/etc/pactfs/servers "$WORK"
+yes 127.0.0.1:7182 | head -100 >/etc/pactfs/servers
+exits 2 "/etc/pactfs/servers:17: more than 16 servers" "$bare" ls
 yes 127.0.0.1:7182 | head -1000 >/etc/pactfs/servers
 exits 1 "/etc/pactfs/servers: the list of servers is too long" "$bare" ls
 stop_pactd
