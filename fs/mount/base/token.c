@@ -54,66 +54,76 @@ static int token_at(const char *at, size_t len, struct token *token)
     return ERR_OK;
 }
 
+/* The next three functions return NULL, or the reason for a refusal. */
+
+static const char doubled[] = "a token is given twice";
+
 /* Applies an owner token. In a name it needs a pid (digits only, at least 1); in a policy it takes none. */
-static int take_owner(const struct token *token, bool by_policy, struct tokens *tokens)
+static const char *take_owner(const struct token *token, bool by_policy, struct tokens *tokens)
 {
+    static const char needs_pid[] = "{owner=PID} needs a process id, such as $$ in a shell";
     int64_t number = 0;
-    if (tokens->owner || (token->value != NULL) == by_policy || (token->value && !token->value_len))
-        return ERR_INVALID;
+    if (tokens->owner)
+        return doubled;
+    if (by_policy && token->value)
+        return "a default of {owner} takes no process id";
     for (size_t i = 0; i < token->value_len; i++) {
         if (!isdigit((unsigned char)token->value[i]))
-            return ERR_INVALID;
+            return needs_pid;
         number = 10 * number + token->value[i] - '0';
         if (number > INT32_MAX)
-            return ERR_INVALID;
+            return needs_pid;
     }
     if (!number && !by_policy)
-        return ERR_INVALID;
+        return needs_pid;
     tokens->owner = true;
     tokens->owner_number = (int32_t)number;
-    return ERR_OK;
+    return NULL;
 }
 
 /* Applies one token. A second one of its kind is refused, as is a value where none belongs. */
-static int take_token(const struct token *token, bool by_policy, struct tokens *tokens)
+static const char *take_token(const struct token *token, bool by_policy, struct tokens *tokens)
 {
     struct lifetime *lifetime = &tokens->lifetime;
     if (token->word == WORD_OWNER)
         return take_owner(token, by_policy, tokens);
     if (token->word == WORD_TTL) {
-        if (!token->value || lifetime->ttl_ms)
-            return ERR_INVALID;
-        int code = duration_parse(token->value, token->value_len, &lifetime->ttl_ms);
-        return code != ERR_OK ? code : lifetime->ttl_ms > LIMIT_TTL_MS ? ERR_INVALID : ERR_OK;
+        if (lifetime->ttl_ms)
+            return doubled;
+        if (!token->value || duration_parse(token->value, token->value_len, &lifetime->ttl_ms) != ERR_OK)
+            return "{ttl=TIME} needs a time, such as 30s";
+        return lifetime->ttl_ms > LIMIT_TTL_MS ? "the time of {ttl=TIME} is too long" : NULL;
     }
     bool *flag = token->word == WORD_SEQ         ? &lifetime->sequential
                  : token->word == WORD_EPHEMERAL ? &lifetime->ephemeral
-                 : token->word == WORD_CONTAINER ? &lifetime->container
-                                                 : NULL;
-    if (!flag || token->value || *flag)
-        return ERR_INVALID;
+                                                 : &lifetime->container;
+    if (token->value)
+        return "only {owner=PID} and {ttl=TIME} take a value";
+    if (*flag)
+        return doubled;
     *flag = true;
-    return ERR_OK;
+    return NULL;
 }
 
 /* ZooKeeper's modes exclude each other: a znode ends with its session, with its children or with time. One that ends
  * with a process is the session's as well. */
-static int settle_lifetime(struct tokens *tokens)
+static const char *settle_lifetime(struct tokens *tokens)
 {
     struct lifetime *lifetime = &tokens->lifetime;
     lifetime->ephemeral |= tokens->owner;
-    return lifetime->ephemeral + lifetime->container + (lifetime->ttl_ms > 0) > 1 ? ERR_INVALID : ERR_OK;
+    const int lifetimes = lifetime->ephemeral + lifetime->container + (lifetime->ttl_ms > 0);
+    return lifetimes > 1 ? "a name can have only one lifetime" : NULL;
 }
 
-static int check_final(const struct token_name *to)
+static int check_final(struct token_name *to)
 {
     bool sequential = to->tokens.lifetime.sequential;
     size_t len = to->len + (sequential ? SEQUENCE_DIGITS : 0);
     if (len > LIMIT_NAME_BYTES)
         return ERR_NAME_TOO_LONG;
     if (!len || (!sequential && (!strcmp(to->name, ".") || !strcmp(to->name, ".."))))
-        return ERR_INVALID;
-    return ERR_OK;
+        to->refusal = "no name is left without the tokens";
+    return to->refusal ? ERR_INVALID : ERR_OK;
 }
 
 int token_parse(const char *name, struct token_name *to)
@@ -121,20 +131,22 @@ int token_parse(const char *name, struct token_name *to)
     size_t left = strlen(name);
     to->any = false;
     to->tokens = (struct tokens){0};
+    to->refusal = NULL;
     to->len = 0;
     if (left >= sizeof to->name)
         return ERR_NAME_TOO_LONG;
     while (left) {
         struct token token;
-        int code = token_at(name, left, &token);
-        if (code == ERR_OK && token.word != WORD_NONE) {
+        if (token_at(name, left, &token) != ERR_OK) {
+            to->refusal = "a token lacks its closing brace";
+        } else if (token.word != WORD_NONE) {
             to->any = true;
-            code = take_token(&token, false, &to->tokens);
+            to->refusal = take_token(&token, false, &to->tokens);
             if (token.word == WORD_SEQ)
                 to->tokens.lifetime.sequence_at = (uint32_t)to->len;
         }
-        if (code != ERR_OK)
-            return code;
+        if (to->refusal)
+            return ERR_INVALID;
         size_t step = token.word == WORD_NONE ? 1 : token.len;
         if (token.word == WORD_NONE)
             to->name[to->len++] = *name;
@@ -142,8 +154,8 @@ int token_parse(const char *name, struct token_name *to)
         left -= step;
     }
     to->name[to->len] = 0;
-    int code = settle_lifetime(&to->tokens);
-    return code != ERR_OK ? code : check_final(to);
+    to->refusal = settle_lifetime(&to->tokens);
+    return to->refusal ? ERR_INVALID : check_final(to);
 }
 
 bool token_is_mistyped(const char *name)
@@ -169,15 +181,15 @@ int token_policy(struct bytes policy, struct tokens *tokens)
         int code = ERR_OK;
         if (!isspace((unsigned char)*at)) {
             code = token_at(at, left, &token);
-            if (code == ERR_OK)
-                code = token.word == WORD_NONE ? ERR_INVALID : take_token(&token, true, tokens);
+            if (code == ERR_OK && (token.word == WORD_NONE || take_token(&token, true, tokens)))
+                code = ERR_INVALID;
         }
         if (code != ERR_OK)
             return code;
         at += token.len;
         left -= token.len;
     }
-    return settle_lifetime(tokens);
+    return settle_lifetime(tokens) ? ERR_INVALID : ERR_OK;
 }
 
 int token_combine(struct tokens *tokens, size_t name_len, struct tokens policy, enum node_kind kind)

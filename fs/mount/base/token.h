@@ -18,6 +18,7 @@ struct tokens {
 struct token_name {
     bool any; /* the name has tokens */
     struct tokens tokens;
+    const char *refusal; /* After ERR_INVALID, the reason as a static text. */
     size_t len;
     char name[4096]; /* without the tokens, NUL-terminated */
 };

@@ -10,6 +10,7 @@
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/base/token_log.h"
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
@@ -399,13 +400,17 @@ int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, str
     }
     struct process process;
     code = process_open_ancestor(tid, tokens->owner_number, &pid, &pidfd);
-    if (code != ERR_OK)
+    if (code != ERR_OK) {
+        token_log_refusal(at.path, "{owner=PID} names neither the caller nor one of its ancestors");
         return code;
+    }
     code = process_read(pid, &process) && !process_ended(pidfd) ? ERR_OK : ERR_INVALID;
     uid_t uid = fuse_req_ctx(req)->uid;
     if (code == ERR_OK && uid != 0 && uid != process.uid &&
-        !process_is_capable(tid, CAP_KILL, process.uid, process.gid))
+        !process_is_capable(tid, CAP_KILL, process.uid, process.gid)) {
+        token_log_refusal(at.path, "{owner=PID} names a process of another user");
         code = ERR_NOT_PERMITTED; /* the process would be fenced, with all its descendants */
+    }
     if (code == ERR_OK && fence_holds(mount, pid, judged))
         code = ERR_SESSION_EXPIRED;
     if (code != ERR_OK) {

@@ -41,6 +41,20 @@ exits 1 "/small has 1 of 1 nodes" ctl create /small/deep/more x
 mkdir 'm/{braces}' 'm/{Ephemeral}x' 'm/job-{sequence}'
 check "a mistyped token stays literal" ctl stat '/{Ephemeral}x'
 check "  with a warning" eventually grep -qF '{Ephemeral}x looks like a mistyped token' m.log
+while IFS='|' read -r name reason; do
+    check "$name is refused" not mkdir "m/$name"
+    check "  because $reason" eventually grep -qF " is refused: $reason" m.log
+done <<'END'
+{seq}{owner}-x|{owner=PID} needs a process id
+{seq}{seq}|a token is given twice
+{seq=1}|only {owner=PID} and {ttl=TIME} take a value
+{ttl=soon}x|{ttl=TIME} needs a time
+{ttl=1s|a token lacks its closing brace
+{ttl=1s}{ephemeral}x|a name can have only one lifetime
+{ephemeral}|no name is left
+{owner=2147483647}x|{owner=PID} names neither the caller
+END
+check "the log has the refused name" grep -qF 'the name {seq}{owner}-x is refused' m.log
 check "the close of a transaction that was not run fails" not python3 -c '
 with open("m/.pact/txn", "r+") as txn:
     txn.write("create /unread\n")' 2>/dev/null
