@@ -26,7 +26,7 @@
  *  queued     LOCK_WAITS                  yes      a CHANGE_LOCK that names it: answered
  *  kept       a signal while asked or     no       the same request again: the earlier state, or answered if granted;
  *             queued (caller gets EINTR)           the end of LOCK_KEEP_MS, or the close of its handle: withdrawn
- *  withdrawn  see above                   no       the end of its unlock; or a grant, which is then released */
+ *  withdrawn  see above, or find_refusal  no       the end of its unlock; or a grant, which is then released */
 #ifndef PACT_LOCKS_INTERNAL_H
 #define PACT_LOCKS_INTERNAL_H
 

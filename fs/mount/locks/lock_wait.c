@@ -4,6 +4,7 @@
 #include <utlist.h>
 
 #include "fs/mount/locks/lock_internal.h"
+#include "fs/mount/locks/sqlite_wal.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 
@@ -151,13 +152,32 @@ static bool may_owe(int code)
     return code == ERR_LOCK_WAITS || code == ERR_OK || code == ERR_OUTCOME_UNKNOWN || code == ERR_LOCKED;
 }
 
+/* Returns the error for a lock that the replicas have granted but that its caller must not get, or ERR_OK. */
+static int find_refusal(const struct wait *wait, int code)
+{
+    struct lock_info user;
+    return code == ERR_OK && sqlite_wal_is_used_elsewhere(wait->locks->mount, &wait->op, &user) ? ERR_LOCKED : ERR_OK;
+}
+
+/* Withdraws a wait as if its caller had left, so that a granted lock is given back. Returns the request to answer, or
+ * NULL. The request of a kept wait begins anew when it comes again. The caller holds the mutex. */
+static fuse_req_t wait_refuse(struct wait *wait)
+{
+    fuse_req_t req = wait->req;
+    wait->req = NULL;
+    wait_lose_interest(wait, CALLER_LEFT);
+    return req;
+}
+
 /* Settles a wait when its result arrives, it is granted, or it is gone. The caller holds a reference to the wait. */
 static void wait_settle(struct wait *wait, uint64_t lock, int code)
 {
     struct locks *locks = wait->locks;
+    const int refusal = find_refusal(wait, code);
     if (may_owe(code))
         mutex_lock(&locks->order);
     mutex_lock(&locks->mutex);
+    fuse_req_t refused = refusal != ERR_OK ? wait_refuse(wait) : NULL;
     enum debt debt = find_debt(wait, code);
     struct op_unlock old = lock_unlock_of(&wait->op);
     fuse_req_t req = wait_note(wait, lock, code);
@@ -173,6 +193,7 @@ static void wait_settle(struct wait *wait, uint64_t lock, int code)
     }
     if (may_owe(code))
         mutex_unlock(&locks->order);
+    answer(refused, refusal);
     answer(req, code);
 }
 

@@ -6,6 +6,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
+#include "fs/mount/locks/sqlite_wal.h"
 #include "fs/mount/ops/commit/announce.h"
 #include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"
@@ -277,6 +278,11 @@ static bool find_holder(struct mount *mount, const struct op_lock *op, struct lo
     uint64_t session = atomic_load(&mount->own_session);
     struct lock_info info = {0};
     bool any = false;
+    if (sqlite_wal_is_used_elsewhere(mount, op, &info)) {
+        *found = info;
+        found->exclusive = true;
+        return true;
+    }
     const struct state *state = client_lock(mount->client);
     for (struct lock_walk walk = {.id = op->id}; state_lock_next(state, &walk, &info) && !info.waiting;)
         if (conflicts(&info, op, session) && (!any || info.start < found->start)) {
