@@ -132,6 +132,7 @@ void learner_info(const struct learner *learner, uint64_t now_ms, struct client_
     info->session_timeout_ms = learner->session != 0 ? learner->timeout_ms : learner->wanted_timeout_ms;
     info->op_timeout_ms = learner->op_timeout_ms;
     info->remaining_ms = learner->session != 0 ? (int64_t)expiry - (int64_t)now_ms : 0;
+    info->renewed_ms = learner->renewed_ms;
     info->replica = learner->phase == ATTACHED ? learner->replica : 0;
     info->leader = learner->phase == ATTACHED ? learner->leader : 0;
     info->judged = learner->judged;

@@ -69,6 +69,7 @@ struct client_info {
     uint64_t session, applied;
     uint32_t session_timeout_ms, op_timeout_ms;
     int64_t remaining_ms; /* the time until this client considers its session expired */
+    uint64_t renewed_ms;  /* When the last answered heartbeat was sent, on the learner's clock. */
     uint32_t replica, leader;
     bool judged;        /* the replicas may refuse what the kernel allows (message_attached) */
     bool is_stale;      /* No leader confirms the tree, or the tree is behind for LIMIT_LAG_MS. */

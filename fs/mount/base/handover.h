@@ -51,6 +51,9 @@ enum handover_handle_bit {
     HANDOVER_LOCKED = 16,    /* it holds a lock, as long as the session lives */
     HANDOVER_LOCK_LOST = 32, /* It held a lock under a session that was lost. */
     HANDOVER_UNCHECKED = 64, /* It has a fixed origin (files/origin.h). Release 1.4.0 ignores this bit. */
+    /* Release 1.5.0 ignores the remaining bits. */
+    HANDOVER_UNVERIFIED = 128, /* This bit and the next are those of files/stale_opens.h. */
+    HANDOVER_STALE = 256,
 };
 
 struct handover_handle {

@@ -30,20 +30,21 @@ struct mount {
     const char *mountpoint;
     _Atomic uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
     _Atomic uint64_t own_session;
-    _Atomic uint64_t ended_session; /* Its last session whose end the tree has shown, or 0. */
-    struct inodes *inodes;          /* what the kernel knows: inode.h */
-    struct files *files;            /* open files: file.h */
-    struct losses *losses;          /* writes that were lost: losses.h */
-    struct contents *contents;      /* the content of large files: content.h */
-    struct handles *handles;        /* open descriptions of files and directories: handle.h */
-    struct routes *routes;          /* what others have just moved, and which symlinks threads have read: route.h */
-    struct origins *origins;        /* opens whose path is not confirmed yet: origin.h */
-    struct closes *closes;          /* closes that no commit reports: closes.h */
-    struct orphans *orphans;        /* new files that may be left without a writer: orphans.h */
-    struct locks *locks;            /* advisory locks: lock.h */
-    struct cache *cache;            /* what the kernel may keep: cache.h */
-    struct pages *pages;            /* drops of the kernel's cached pages: pages.h */
-    struct unused *unused;          /* what nobody here uses: unused.h */
+    _Atomic uint64_t ended_session;  /* Its last session whose end the tree has shown, or 0. */
+    struct inodes *inodes;           /* what the kernel knows: inode.h */
+    struct files *files;             /* open files: file.h */
+    struct losses *losses;           /* writes that were lost: losses.h */
+    struct contents *contents;       /* the content of large files: content.h */
+    struct handles *handles;         /* open descriptions of files and directories: handle.h */
+    struct routes *routes;           /* what others have just moved, and which symlinks threads have read: route.h */
+    struct origins *origins;         /* opens whose path is not confirmed yet: origin.h */
+    struct stale_opens *stale_opens; /* opens for reading during an outage: stale_opens.h */
+    struct closes *closes;           /* closes that no commit reports: closes.h */
+    struct orphans *orphans;         /* new files that may be left without a writer: orphans.h */
+    struct locks *locks;             /* advisory locks: lock.h */
+    struct cache *cache;             /* what the kernel may keep: cache.h */
+    struct pages *pages;             /* drops of the kernel's cached pages: pages.h */
+    struct unused *unused;           /* what nobody here uses: unused.h */
     struct read_ahead *read_ahead;
     struct templates *templates;   /* names with tokens, for a moment after the create: template.h */
     struct backups *backups;       /* znodes that editors have just renamed: backups.h */

@@ -221,6 +221,25 @@ void handle_relock(struct handle *handle)
     mutex_lock(&handle->lock);
 }
 
+void handles_each(struct mount *mount, void (*visit)(struct handle *handle, void *arg), void *arg)
+{
+    struct handles *handles = mount->handles;
+    size_t count = 0;
+    mutex_lock(&handles->lock);
+    uint64_t *fhs = mem_array(HASH_COUNT(handles->table) + 1, sizeof *fhs);
+    for (const struct slot *slot = handles->table; slot; slot = slot->hh.next)
+        fhs[count++] = slot->fh;
+    mutex_unlock(&handles->lock);
+    for (size_t i = 0; i < count; i++) {
+        struct handle *handle = handle_lock(mount, fhs[i]);
+        if (!handle)
+            continue;
+        visit(handle, arg);
+        handle_unlock(handle);
+    }
+    free(fhs);
+}
+
 void handle_drop(struct handle *handle)
 {
     struct handles *handles = handle->mount->handles;
@@ -297,17 +316,16 @@ void handle_lose_lock(struct handle *handle)
     handle_mark(handle, HANDOVER_LOCKED, false);
 }
 
+static void lose_lock_if_marked(struct handle *handle, void *unused)
+{
+    (void)unused;
+    if (handle_is_marked(handle, HANDOVER_LOCKED))
+        handle_lose_lock(handle);
+}
+
 void handles_lose_locks(struct mount *mount)
 {
-    for (size_t i = 0; i < LIMIT_HANDLES; i++) {
-        const uint64_t fh = atomic_load(&mount->handover->handles[i].fh);
-        struct handle *handle = fh ? handle_lock(mount, fh) : NULL;
-        if (!handle)
-            continue;
-        if (handle_is_marked(handle, HANDOVER_LOCKED))
-            handle_lose_lock(handle);
-        handle_unlock(handle);
-    }
+    handles_each(mount, lose_lock_if_marked, NULL);
 }
 
 struct handle *handle_inherit(struct mount *mount, struct handover_handle *left, bool session_lives)

@@ -38,6 +38,8 @@ struct handle {
     _Atomic uint64_t claim; /* The claim (claim.h) of its last lock while the file had a name, or 0. */
     _Atomic bool lock_lost; /* A lock was lost with its session, so all further writes and locks fail. */
     bool orphaned;          /* A removed file's content, or an unchecked path, was lost with a worker. */
+    /* When a read-only descriptor was opened (clock_boot_ms). 0 after its first lock request; see stale_opens.h. */
+    _Atomic uint64_t opened_ms;
 
     int number;           /* Its last known number in a process, or NO_NUMBER. The lock of file.h protects it. */
     pid_t writer;         /* The thread that wrote last, or 0. */
@@ -72,6 +74,10 @@ struct handle *handle_ref(struct handle *handle);
 bool handle_try_ref(struct handle *handle);
 void handle_unref(struct handle *handle);
 void handle_relock(struct handle *handle);
+
+/* Visits each handle that is open at the call, and locks it meanwhile. The caller holds no lock. A handle whose open is
+ * under way may still lack its file. */
+void handles_each(struct mount *mount, void (*visit)(struct handle *handle, void *arg), void *arg);
 
 /* Turns an open unnamed file, and its handles, into the znode `id`, as files_name does. */
 bool handles_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last);

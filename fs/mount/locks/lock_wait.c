@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "fs/mount/files/stale_opens.h"
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/locks/sqlite_wal.h"
 #include "fs/mount/processes/process.h"
@@ -152,10 +153,15 @@ static bool may_owe(int code)
     return code == ERR_LOCK_WAITS || code == ERR_OK || code == ERR_OUTCOME_UNKNOWN || code == ERR_LOCKED;
 }
 
-/* Returns the error for a lock that the replicas have granted but that its caller must not get, or ERR_OK. */
+/* Returns the error for a request that the replicas have granted or queued but whose caller must not get the lock, or
+ * ERR_OK. The caller holds the mutex. */
 static int find_refusal(const struct wait *wait, int code)
 {
     struct lock_info user;
+    if ((code != ERR_OK && code != ERR_LOCK_WAITS) || !wait->held_lock)
+        return ERR_OK;
+    if (stale_opens_judge(wait->held_lock->handle) && wait->op.exclusive)
+        return ERR_SESSION_EXPIRED;
     return code == ERR_OK && sqlite_wal_is_used_elsewhere(wait->locks->mount, &wait->op, &user) ? ERR_LOCKED : ERR_OK;
 }
 
@@ -173,10 +179,10 @@ static fuse_req_t wait_refuse(struct wait *wait)
 static void wait_settle(struct wait *wait, uint64_t lock, int code)
 {
     struct locks *locks = wait->locks;
-    const int refusal = find_refusal(wait, code);
     if (may_owe(code))
         mutex_lock(&locks->order);
     mutex_lock(&locks->mutex);
+    const int refusal = find_refusal(wait, code);
     fuse_req_t refused = refusal != ERR_OK ? wait_refuse(wait) : NULL;
     enum debt debt = find_debt(wait, code);
     struct op_unlock old = lock_unlock_of(&wait->op);
@@ -230,6 +236,8 @@ static void finish_lock(void *arg, const struct result *result)
         wait_time_out(wait);
         return; /* this is called again */
     }
+    if (code == ERR_OK || code == ERR_LOCK_WAITS) /* The result can be the first sign that a silence is over. */
+        stale_opens_watch(locks->mount);
     if (code == ERR_LOCK_WAITS)
         code = look_up_lock(locks, wait->op.id, result->zxid);
     else if (code == ERR_OK && !result->id)

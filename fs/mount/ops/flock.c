@@ -84,7 +84,7 @@ static void send_lock(struct handle *handle, fuse_req_t req, const struct op_loc
         return;
     }
     int code = session || handle_lost(handle) ? refusal(req, handle) : client_writable(mount->client);
-    if (!session && code == ERR_OK)
+    if (code == ERR_OK && (!session || (op->exclusive && handle_is_marked(handle, HANDOVER_STALE))))
         code = ERR_SESSION_EXPIRED;
     mutex_unlock(&handle->lock);
     if (code != ERR_OK) {

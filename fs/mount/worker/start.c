@@ -38,6 +38,7 @@
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/route.h"
+#include "fs/mount/files/stale_opens.h"
 #include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/close_to_open.h"
@@ -327,6 +328,7 @@ static void take_over(struct mount *mount, uint64_t session, struct checkpoint *
         drain_import(mount, checkpoint, lives);
     else
         handles_restore(mount, lives, control_reopen);
+    stale_opens_restore(mount);
     if (lives) {
         fence_restore(mount);
         locks_restore(mount->locks);
@@ -379,6 +381,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .read_ahead = read_ahead_new(),
         .files = files_new(mount, options->commit_ms),
         .losses = losses_new(),
+        .stale_opens = stale_opens_new(),
         .routes = routes_new(),
         .lost_names = options->close_to_open ? lost_names_new() : NULL,
         .origins = origins_new(),
@@ -526,6 +529,7 @@ void mount_stop(struct mount *mount)
     closes_free(mount->closes);
     files_free(mount->files);
     losses_free(mount->losses);
+    stale_opens_free(mount->stale_opens);
     origins_free(mount->origins);
     orphans_free(mount->orphans);
     routes_free(mount->routes);

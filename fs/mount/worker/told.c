@@ -13,6 +13,7 @@
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/route.h"
+#include "fs/mount/files/stale_opens.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
@@ -158,6 +159,8 @@ static void on_idle(void *arg)
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     versions_settle(mount->versions);
     backlog_idle(backlog_of(arg));
+    if (ghosts)
+        stale_opens_watch(mount);
     pauses_resume_due(mount->pauses);
     drain_client_idle(&serving->drain);
     if (serving->in_use)
