@@ -18,15 +18,16 @@
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/past/past.h"
+#include "fs/mount/processes/lost_entries.h"
 #include "proto/base/memory.h"
 
-static void list_children(struct mount *mount, const struct node *directory, struct listing *listing)
+static void list_children(struct mount *mount, const struct node *directory, uint64_t omitted, struct listing *listing)
 {
     struct node_stat stat;
     const struct node *node = node_first_child(directory);
     for (; node; node = node_next_sibling(node)) {
         node_stat(node, &stat);
-        if (mount_visible(mount, &stat))
+        if (mount_visible(mount, &stat) && stat.id != omitted)
             listing_add(listing, node_name(node).at, inode_number(mount, &stat), inode_type(&stat));
     }
 }
@@ -45,8 +46,9 @@ static void list_moment(void *arg, const char *name, fuse_ino_t ino)
     listing_add(arg, name, ino, S_IFDIR);
 }
 
-/* Returns a listing of the directory's current names, or NULL if the directory is gone. */
-static struct listing *list_directory(struct mount *mount, fuse_ino_t ino)
+/* Returns a listing of the directory's current names, or NULL if the directory is gone. `omitted` is a child's id, or
+ * 0. */
+static struct listing *list_directory(struct mount *mount, fuse_ino_t ino, uint64_t omitted)
 {
     uint64_t id = control_is(ino) ? control_id(ino) : znode_of(mount, ino);
     struct listing *listing = listing_new();
@@ -59,7 +61,7 @@ static struct listing *list_directory(struct mount *mount, fuse_ino_t ino)
         listing_add(listing, ".", ino, S_IFDIR);
         listing_add(listing, "..", inode_of(mount, control_is(ino) ? id : up), S_IFDIR);
         if (!control_is(ino))
-            list_children(mount, directory, listing);
+            list_children(mount, directory, omitted, listing);
     }
     client_unlock(mount->client);
     if (directory && control_is(ino) && control_kind(ino) == CONTROL_AT)
@@ -153,9 +155,10 @@ static struct handle *lock_listed(fuse_req_t req, fuse_ino_t ino, off_t offset, 
     if (!handle) {
         reply_code(req, ERR_INVALID);
     } else if (!offset || !handle->listing) {
+        const uint64_t omitted = lost_entries_find(mount, fuse_req_ctx(req)->pid, handle->id);
         listing_free(handle->listing);
         cache_begin_read(mount->cache);
-        handle->listing = list_directory(mount, ino);
+        handle->listing = list_directory(mount, ino, omitted);
         cache_end_read(mount->cache);
     }
     return handle;

@@ -15,6 +15,7 @@
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
+#include "fs/mount/processes/lost_entries.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -634,11 +635,25 @@ pid_t owners_unrecorded(struct mount *mount)
     return pid;
 }
 
+static bool is_sequential(const struct handover_owned *left)
+{
+    return left->claim == claim_of_node((struct where){.id = left->directory}, &(struct lifetime){.sequential = true});
+}
+
 void owners_lose(struct mount *mount)
 {
+    struct lost_entry *lost = NULL;
+    size_t count = 0, capacity = 0;
     mutex_lock(&mount->owners->lock);
+    for (const struct owned *owned = mount->owners->nodes; owned; owned = owned->hh.next) {
+        if (!owned->left || !is_sequential(owned->left))
+            continue;
+        lost = mem_reserve(lost, &capacity, count + 1, sizeof *lost);
+        lost[count++] = (struct lost_entry){owned->id, owned->left->directory, owned->left->pid};
+    }
     owned_clear(mount->owners);
     mutex_unlock(&mount->owners->lock);
+    lost_entries_replace(mount, lost, count);
 }
 
 uint64_t owners_count(struct mount *mount)

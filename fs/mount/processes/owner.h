@@ -75,7 +75,8 @@ bool owners_removed(const struct mount *mount, uint64_t zxid);
 bool owners_removed_after(const struct mount *mount, uint64_t zxid);
 /* Returns the owner of a node for which the handover had no room, or 0. Any thread may call it. */
 pid_t owners_unrecorded(struct mount *mount);
-void owners_lose(struct mount *mount); /* forgets all nodes: they went with the session */
+/* Forgets all nodes, because they went with the session. The sequential ones go to lost_entries.h. */
+void owners_lose(struct mount *mount);
 
 /* --- from the holders' thread --- */
 
