@@ -24,8 +24,11 @@
 static int refusal(fuse_req_t req, const struct handle *handle)
 {
     struct mount *mount = handle->mount;
-    if (handle_lost(handle))
+    if (handle_lost(handle)) { /* The caller may be an flock(1) that a script has given the descriptor. */
+        if (!fence_advise_restart(mount, fuse_req_ctx(req)->pid, atomic_load(&handle->claim)))
+            fence_advise_restart(mount, handle->mode.opener, atomic_load(&handle->claim));
         return ERR_SESSION_EXPIRED;
+    }
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
     int code = mount_may_claim(req, claim_of_lock(mount, handle->id, LOCK_FLOCK));

@@ -185,6 +185,30 @@ int fence_check(fuse_req_t req)
     return fence_check_claim(req, 0);
 }
 
+bool fence_advise_restart(struct mount *mount, pid_t tid, uint64_t claim)
+{
+    struct fence *fence = mount->fence;
+    const pid_t pid = claim ? process_of(tid) : 0;
+    bool has_lost = false, is_advised = false;
+    mutex_lock(&fence->lock);
+    for (size_t i = 0; pid && i < fence->count; i++) {
+        struct fenced *fenced = &fence->list[i];
+        if (fenced->pid != pid)
+            continue;
+        is_advised |= fenced->advised;
+        if (fenced->claim && claims_are_alike(fenced->claim, claim))
+            has_lost = fenced->advised = true;
+    }
+    fence_unlock(fence);
+    if (has_lost && !is_advised) {
+        char command[LIMIT_COMMAND_BYTES];
+        log_line("process %d (%.*s) asks for its lost lock again, but stays fenced as long as it lives: it needs a "
+                 "restart",
+                 pid, (int)process_command(pid, command), command);
+    }
+    return has_lost;
+}
+
 uint64_t fence_count(struct mount *mount)
 {
     return atomic_load(&mount->fence->count);

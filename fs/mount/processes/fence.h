@@ -25,6 +25,7 @@ struct fenced {
     int pidfd;      /* -1 once the process has died. Its group may live on. */
     uint64_t noted; /* A time (process_now) at which it was alive. 0 means now. */
     uint64_t claim; /* What it has lost, or 0. */
+    bool advised;   /* The log has said that it needs a restart. */
     bool told;      /* It has been sent the fence's signal, if one is set. */
 };
 
@@ -60,6 +61,9 @@ bool fence_holds_writer(struct mount *mount, pid_t writer, pid_t opener, uint64_
 /* Returns SESSION_EXPIRED if the caller is fenced, else ERR_OK. */
 int fence_check(fuse_req_t req);
 int fence_check_claim(fuse_req_t req, uint64_t claim);
+/* Call it when a thread was refused a claim. If its own process has lost that claim, the log says once that the process
+ * needs a restart. Returns whether the process has lost the claim. */
+bool fence_advise_restart(struct mount *mount, pid_t tid, uint64_t claim);
 /* Forgets dead processes and returns whether any entry is left. It runs in the holders' thread. */
 bool fence_sweep(struct mount *mount);
 uint64_t fence_count(struct mount *mount); /* processes and groups in the table */

@@ -412,8 +412,10 @@ int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, str
         token_log_refusal(at.path, "{owner=PID} names a process of another user");
         code = ERR_NOT_PERMITTED; /* the process would be fenced, with all its descendants */
     }
-    if (code == ERR_OK && fence_holds(mount, pid, judged))
+    if (code == ERR_OK && fence_holds(mount, pid, judged)) {
+        fence_advise_restart(mount, pid, judged);
         code = ERR_SESSION_EXPIRED;
+    }
     if (code != ERR_OK) {
         close(pidfd);
         return code;

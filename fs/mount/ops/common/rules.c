@@ -40,7 +40,7 @@ int mount_may_claim(fuse_req_t req, uint64_t claim)
 {
     struct mount *mount = mount_of(req);
     int code = mount->read_only ? ERR_READ_ONLY : fence_check_claim(req, claim);
-    if (code == ERR_SESSION_EXPIRED)
+    if (code == ERR_SESSION_EXPIRED && !fence_advise_restart(mount, fuse_req_ctx(req)->pid, claim))
         explain_fence(fuse_req_ctx(req)->pid);
     return code != ERR_OK ? code : client_writable(mount->client);
 }
