@@ -7,6 +7,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "fs/client/text/keep_ioctl.h"
 #include "proto/base/errors.h"
 #include "proto/base/memory.h"
 
@@ -18,19 +19,36 @@ int mount_lease_read(int fd, struct lease *lease)
     return lease_parse(text, lease) ? 0 : ENODATA;
 }
 
-int mount_lease_open(const char *path)
+static bool lock_directory(int fd)
+{
+    return flock(fd, LOCK_SH | LOCK_NB) == 0 || errno == EWOULDBLOCK;
+}
+
+/* Whatever the mount has against the ioctl, the lock waits for the end of an outage, or fails with the reason. */
+int mount_lease_open(const char *path, enum keeping *keeping)
 {
     char *data = mem_format("%s/.pact/data", path);
     const int fd = open(data, O_RDONLY | O_CLOEXEC);
     free(data);
+    if (fd >= 0 && *keeping == KEPT_BY_MOUNT && ioctl(fd, KEEP_IOCTL) == 0)
+        return fd;
+    *keeping = KEPT_BY_LOCK;
     if (fd < 0)
         return errno == ETIMEDOUT ? -1 : open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (flock(fd, LOCK_SH | LOCK_NB) == 0 || errno == EWOULDBLOCK)
+    if (lock_directory(fd))
         return fd;
     const int error = errno;
     close(fd);
     errno = error;
     return -1;
+}
+
+void mount_lease_keep(int fd, enum keeping *keeping)
+{
+    if (*keeping == KEPT_BY_LOCK || ioctl(fd, KEEP_IOCTL) == 0)
+        return;
+    if ((errno == ENOTTY || errno == ENOSYS) && lock_directory(fd))
+        *keeping = KEPT_BY_LOCK;
 }
 
 /* An older mount has no lease, so only the removal of the node ends the job there. */

@@ -4,9 +4,18 @@
 
 #include "fs/client/text/lease_text.h"
 
+/* What keeps an owned directory whose owner has died. */
+enum keeping {
+    KEPT_BY_LOCK,  /* A shared lock on its .pact/data. That takes two commits, and other processes can see it. */
+    KEPT_BY_MOUNT, /* KEEP_IOCTL, which takes no commit. */
+};
+
 /* Opens an owned znode or a locked file. An owned directory then stays while any process has the descriptor, even if
- * the owner is killed. Returns -1 and sets errno on failure. */
-int mount_lease_open(const char *path);
+ * the owner is killed. *keeping is the preferred way, and becomes the way that was taken. Returns -1 and sets errno on
+ * failure. */
+int mount_lease_open(const char *path, enum keeping *keeping);
+/* Changes to KEPT_BY_LOCK if the mount has been reloaded with a release that knows no other way. */
+void mount_lease_keep(int fd, enum keeping *keeping);
 /* Reads the lease through a descriptor of a mount. Returns 0 or an errno, which is ENODATA for an older mount. */
 int mount_lease_read(int fd, struct lease *lease);
 /* The `renew` of guard_run. `arg` points to a descriptor of the znode. */

@@ -54,6 +54,7 @@ enum handover_handle_bit {
     /* Release 1.5.0 ignores the remaining bits. */
     HANDOVER_UNVERIFIED = 128, /* This bit and the next are those of files/stale_opens.h. */
     HANDOVER_STALE = 256,
+    HANDOVER_KEEPS = 512, /* It keeps an owned directory (owners_keep). */
 };
 
 struct handover_handle {

@@ -8,6 +8,7 @@
 #include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/token_log.h"
@@ -43,6 +44,12 @@ struct owner {
     UT_hash_handle hh;
 };
 
+/* A descriptor that keeps a directory. */
+struct keeper {
+    uint64_t fh, id;
+    struct keeper *prev, *next;
+};
+
 struct owners {
     struct mutex lock;
     struct handover *handover;
@@ -50,6 +57,7 @@ struct owners {
     uint32_t free[HANDOVER_OWNED]; /* places in the handover */
     struct owned *nodes;
     struct owner *owners;
+    struct keeper *keepers;
     uint64_t hanging;      /* how many of the nodes end with a process */
     uint64_t retry_ms;     /* 0: nothing is to be tried again */
     uint64_t removed_zxid; /* the last entry that removed what was in flight; of the client thread */
@@ -62,6 +70,20 @@ struct removal {
     uint64_t ids[LIMIT_MULTI_OPS];
 };
 
+static void add_keeper(struct owners *owners, uint64_t id, uint64_t fh)
+{
+    struct keeper *keeper = mem_new(sizeof *keeper);
+    *keeper = (struct keeper){.fh = fh, .id = id};
+    DL_APPEND(owners->keepers, keeper);
+}
+
+static bool restore_keeper(void *owners, const struct handover_handle *handle)
+{
+    if (handle->bits & HANDOVER_KEEPS)
+        add_keeper(owners, control_id(handle->ino), handle->fh);
+    return false;
+}
+
 struct owners *owners_new(struct handover *handover)
 {
     struct owners *owners = mem_new(sizeof *owners);
@@ -71,6 +93,8 @@ struct owners *owners_new(struct handover *handover)
     for (uint32_t i = HANDOVER_OWNED; i-- > 0;)
         if (!left || !atomic_load(&handover->owned[i].id))
             owners->free[owners->free_count++] = i;
+    if (left) /* This precedes the first look at a dead owner. */
+        handover_each_handle(handover, restore_keeper, owners);
     return owners;
 }
 
@@ -179,6 +203,8 @@ static void owned_clear(struct owners *owners)
 
 void owners_free(struct owners *owners)
 {
+    struct keeper *keeper, *next;
+    DL_FOREACH_SAFE(owners->keepers, keeper, next) free(keeper);
     owned_clear(owners);
     mutex_destroy(&owners->lock);
     free(owners);
@@ -278,13 +304,21 @@ static bool is_kept_by_lock(struct mount *mount, uint64_t id)
     return is_locked && mount_stat(mount, id, &stat) == ERR_OK && stat.kind == KIND_DIRECTORY;
 }
 
+/* The caller holds the lock. */
+static bool is_kept(struct mount *mount, uint64_t id)
+{
+    const struct keeper *keeper;
+    DL_SEARCH_SCALAR(mount->owners->keepers, keeper, id, id);
+    return keeper || is_kept_by_lock(mount, id);
+}
+
 /* Collects as many of an owner's nodes as one transaction can remove. Returns false if there are none. */
 static bool collect(struct mount *mount, struct owner *owner, struct removal *removal)
 {
     struct owned *owned;
     DL_FOREACH(owner->nodes, owned)
     {
-        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || is_kept_by_lock(mount, owned->id))
+        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || is_kept(mount, owned->id))
             continue;
         owned->in_flight = true;
         removal->ids[removal->count++] = owned->id;
@@ -342,7 +376,7 @@ static void fence_job(struct mount *mount, uint64_t key)
     mutex_lock(&mount->owners->lock);
     const struct owner *owner = find_owner(mount->owners, key);
     for (const struct owned *owned = owner ? owner->nodes : NULL; owned && !job.leader.pid; owned = owned->next)
-        if (owned->leader.pid && !is_kept_by_lock(mount, owned->id))
+        if (owned->leader.pid && !is_kept(mount, owned->id))
             job = (struct owning){.claim = owned->claim, .leader = owned->leader};
     mutex_unlock(&mount->owners->lock);
     if (job.leader.pid)
@@ -579,9 +613,9 @@ void owners_resume(struct mount *mount)
     }
 }
 
-/* --- from the client thread --- */
+/* --- directories that are kept --- */
 
-/* Has the thread look at the dead owners again, if a lock may have kept this node. With id 0, any node counts. */
+/* Has the thread look at the dead owners again, if something may have kept this node. With id 0, any node counts. */
 static void reconsider(struct mount *mount, uint64_t id)
 {
     struct owners *owners = mount->owners;
@@ -594,6 +628,35 @@ static void reconsider(struct mount *mount, uint64_t id)
     if (is_due)
         holders_wake(mount);
 }
+
+/* A directory whose removal is under way cannot be kept any more. */
+int owners_keep(struct mount *mount, uint64_t id, uint64_t fh)
+{
+    struct node_stat stat;
+    mutex_lock(&mount->owners->lock);
+    const struct owned *owned = owned_find(mount->owners, id);
+    const bool may = mount_stat(mount, id, &stat) == ERR_OK && stat.ephemeral_owner &&
+                     stat.ephemeral_owner == atomic_load(&mount->own_session) && !(owned && owned->in_flight);
+    if (may)
+        add_keeper(mount->owners, id, fh);
+    mutex_unlock(&mount->owners->lock);
+    return may ? ERR_OK : ERR_NOT_PERMITTED;
+}
+
+void owners_stop_keeping(struct mount *mount, uint64_t fh)
+{
+    struct keeper *keeper;
+    mutex_lock(&mount->owners->lock);
+    DL_SEARCH_SCALAR(mount->owners->keepers, keeper, fh, fh);
+    if (keeper)
+        DL_DELETE(mount->owners->keepers, keeper);
+    mutex_unlock(&mount->owners->lock);
+    if (keeper)
+        reconsider(mount, keeper->id);
+    free(keeper);
+}
+
+/* --- from the client thread --- */
 
 void owners_changed(struct mount *mount, const struct changes *changes)
 {

@@ -113,6 +113,7 @@ static const struct fuse_lowlevel_ops operations = {
     .getlk = op_getlk,
     .setlk = op_setlk,
     .flock = op_flock,
+    .ioctl = op_ioctl,
 };
 
 /* Joins the options into the single list that libfuse takes. The caller frees it. Ghosts need a file system that is

@@ -12,6 +12,7 @@
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/files/content.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/files/handle.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/files/stale_opens.h"
 #include "fs/mount/locks/lock.h"
@@ -199,10 +200,18 @@ static void on_resync(void *arg, const struct state *before)
     changes_free(&changes);
 }
 
+static void lose_kept_directory(struct handle *handle, void *unused)
+{
+    (void)unused;
+    if (handle_is_marked(handle, HANDOVER_KEEPS))
+        handle_lose_lock(handle);
+}
+
 void told_loss(struct mount *mount)
 {
     holders_lose(mount);
     owners_lose(mount);
+    handles_each(mount, lose_kept_directory, NULL);
     locks_expired(mount->locks);
 }
 

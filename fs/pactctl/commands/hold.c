@@ -23,7 +23,8 @@ int command_hold(struct tool *tool, int count, char **words)
     if (guard.command == NULL)
         return usage("hold takes a path in a mount and a command");
     const char *path = words[optind];
-    int fd = mount_lease_open(path);
+    enum keeping keeping = KEPT_BY_LOCK; /* A worker of a queue looks for the lock of a script's job. */
+    int fd = mount_lease_open(path, &keeping);
     if (fd < 0 || fstatfs(fd, &filesystem) != 0)
         return fail("%s: %s", path, strerror(errno));
     if (filesystem.f_type != FUSE_SUPER_MAGIC)

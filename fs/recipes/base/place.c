@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "fs/job/message.h"
-#include "fs/job/mount_lease.h"
 #include "fs/recipes/base/mounted.h"
 #include "fs/recipes/base/name_set.h"
 #include "fs/recipes/base/outage.h"
@@ -83,14 +82,26 @@ static void await_end_of_doubt(int fd, const char *place)
     }
 }
 
+struct kept_place {
+    int fd;
+    enum keeping keeping;
+};
+
+static int renew_place(void *arg, struct lease *lease)
+{
+    struct kept_place *kept = arg;
+    mount_lease_keep(kept->fd, &kept->keeping);
+    return mount_lease_renew(&kept->fd, lease);
+}
+
 /* Returns an exit code. */
-static int open_place(const char *place, int *fd)
+static int open_place(const char *place, struct kept_place *kept)
 {
     const struct pathname directory = pathname_parent(place);
     int error;
     do {
-        *fd = mount_lease_open(place);
-        error = *fd < 0 ? errno : 0;
+        kept->fd = mount_lease_open(place, &kept->keeping);
+        error = kept->fd < 0 ? errno : 0;
     } while (outage_wait(directory.text, error));
     return error == ENOENT || error == ESTALE ? fail_as_lost(directory.text) : fail_on(place, error);
 }
@@ -115,20 +126,20 @@ static bool close_place(struct job *job, const char *place, int fd)
 bool job_run(struct job *job, const char *place)
 {
     struct guard *guard = &job->guard;
-    int fd;
+    struct kept_place kept = {.keeping = job->keeping};
     guard->relay = RELAY_TO_CHILD;
     guard->grace_ms = job->signals == SIGNALS_END_RECIPE ? STOP_GRACE_MS : 0;
-    job->status = open_place(place, &fd);
+    job->status = open_place(place, &kept);
     if (job->status == EXIT_DONE)
         job->status = guard_begin(guard);
     if (job->status != EXIT_DONE)
         return false;
     if (job->token != NULL)
         guard_export(guard, "TOKEN", job->token);
-    job->status = guard_run(guard, place, mount_lease_renew, &fd);
+    job->status = guard_run(guard, place, renew_place, &kept);
     if (job->signals == SIGNALS_END_RECIPE)
         runner_restore_signals(&guard->runner);
-    const bool is_kept = close_place(job, place, fd);
+    const bool is_kept = close_place(job, place, kept.fd);
     if (guard->stop_signal == 0)
         return is_kept;
     /* A mount in another pid namespace would not see the end of this process. */
@@ -147,6 +158,7 @@ int job_end(struct job *job)
 
 int job_run_and_leave(struct job *job, const char *place)
 {
+    job->keeping = KEPT_BY_MOUNT;
     /* The end of the process would remove the place too, but later. */
     if (job_run(job, place))
         rmdir(place);

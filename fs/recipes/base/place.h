@@ -3,6 +3,7 @@
 #define PACT_RECIPES_PLACE_H
 
 #include "fs/job/guard.h"
+#include "fs/job/mount_lease.h"
 #include "fs/recipes/base/files.h"
 
 enum { PLACE_DIGITS = 10 }; /* The length of a sequence number. */
@@ -28,9 +29,10 @@ enum job_signals {
 struct job {
     struct guard guard; /* The caller sets the command. */
     enum job_signals signals;
-    bool outlasts_doubt; /* A session in doubt ends the job, but the place is kept if the session survives. */
-    const char *token;   /* The variable TOKEN, or NULL. */
-    int status;          /* The exit code of the job, or EXIT_FAILED if the place was lost. */
+    enum keeping keeping; /* The preferred way to keep the place. */
+    bool outlasts_doubt;  /* A session in doubt ends the job, but the place is kept if the session survives. */
+    const char *token;    /* The variable TOKEN, or NULL. */
+    int status;           /* The exit code of the job, or EXIT_FAILED if the place was lost. */
 };
 
 /* Runs the job under a guard. Returns whether the place is still this process's own, and prints the cause of a loss.
@@ -38,7 +40,7 @@ struct job {
 bool job_run(struct job *job, const char *place);
 /* Returns the job's status. A signal for the recipe that has ended the job ends this process too. */
 int job_end(struct job *job);
-/* Runs the job, removes the place, and calls job_end. */
+/* Runs the job, removes the place, and calls job_end. It prefers KEPT_BY_MOUNT. */
 int job_run_and_leave(struct job *job, const char *place);
 
 #endif
