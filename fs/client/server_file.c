@@ -14,7 +14,7 @@
 static const char marker[] = "# pactfs rewrites this file when the members change. Delete this line to stop that.\n";
 
 /* Takes the next line out of *rest, and returns its addresses without blanks, a comment and a last comma. */
-static char *take_line(char **rest)
+static char *take_addresses(char **rest)
 {
     char *line = strsep(rest, "\n");
     line[strcspn(line, "#")] = '\0';
@@ -30,7 +30,7 @@ static void join_lines(char *text)
 {
     char *to = text;
     for (char *rest = text; rest != NULL;) {
-        const char *line = take_line(&rest);
+        const char *line = take_addresses(&rest);
         const size_t len = strlen(line);
         if (len > 0 && to != text)
             *to++ = ',';
@@ -71,7 +71,7 @@ int server_file_check(const char *path, char *text, size_t text_len)
     const int code = read_content(path, content, sizeof content, text, text_len);
     char *rest = code == ERR_OK ? content : NULL;
     for (size_t number = 1; rest != NULL; number++) {
-        const char *line = take_line(&rest);
+        const char *line = take_addresses(&rest);
         if (*line == '\0')
             continue;
         if (servers_read(&servers, line, 0, reason, sizeof reason) != ERR_OK)

@@ -46,17 +46,18 @@ struct mount {
     struct pages *pages;             /* drops of the kernel's cached pages: pages.h */
     struct unused *unused;           /* what nobody here uses: unused.h */
     struct read_ahead *read_ahead;
-    struct templates *templates;   /* names with tokens, for a moment after the create: template.h */
-    struct backups *backups;       /* znodes that editors have just renamed: backups.h */
-    struct holders *holders;       /* processes that hold something: holder.h */
-    struct owners *owners;         /* ephemerals that processes own: owner.h */
-    struct fence *fence;           /* processes that lost something: fence.h */
-    struct record *record;         /* session and holders, for the next pactfs: record.h */
-    struct ghosts *_Atomic ghosts; /* NULL until the mount answers */
-    struct writeback *writeback;   /* the thread of timed commits: writeback.h */
-    _Atomic uint64_t staged_bytes; /* a copy of written.bytes (buffer/written.h) */
-    struct fdtables *fdtables;     /* descriptor tables of callers: fdtable.h */
-    struct authors *authors;       /* command names of callers: author.h */
+    struct templates *templates;       /* names with tokens, for a moment after the create: template.h */
+    struct backups *backups;           /* znodes that editors have just renamed: backups.h */
+    struct holders *holders;           /* processes that hold something: holder.h */
+    struct owners *owners;             /* ephemerals that processes own: owner.h */
+    struct fence *fence;               /* processes that lost something: fence.h */
+    struct lost_entries *lost_entries; /* their places in queues: lost_entries.h */
+    struct record *record;             /* session and holders, for the next pactfs: record.h */
+    struct ghosts *_Atomic ghosts;     /* NULL until the mount answers */
+    struct writeback *writeback;       /* the thread of timed commits: writeback.h */
+    _Atomic uint64_t staged_bytes;     /* a copy of written.bytes (buffer/written.h) */
+    struct fdtables *fdtables;         /* descriptor tables of callers: fdtable.h */
+    struct authors *authors;           /* command names of callers: author.h */
     struct turns *turns;
     struct pauses *pauses;          /* calls that wait for the end of an outage: pause.h */
     _Atomic uint64_t paused_calls;  /* their number */

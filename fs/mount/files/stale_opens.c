@@ -97,7 +97,7 @@ static void verify_visited(struct handle *handle, void *unused)
     verify(handle);
 }
 
-static void finish_sync(void *arg, const struct result *result)
+static void finish_catching_up(void *arg, const struct result *result)
 {
     struct mount *mount = arg;
     struct stale_opens *opens = mount->stale_opens;
@@ -130,7 +130,7 @@ void stale_opens_watch(struct mount *mount)
     }
     if (atomic_load(&opens->freshness) == VIEW_SILENT && !opens->awaits_answer) {
         atomic_store(&opens->freshness, VIEW_SYNCING);
-        client_sync(mount->client, finish_sync, mount);
+        client_sync(mount->client, finish_catching_up, mount);
     }
 }
 

@@ -18,6 +18,7 @@
 #include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/past/past.h"
+#include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/lost_entries.h"
 #include "proto/base/memory.h"
 
@@ -147,6 +148,13 @@ void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_names(req, ino, fi);
 }
 
+/* Returns the lost entry that a listing omits for this thread, or 0. */
+static uint64_t find_omitted(struct mount *mount, pid_t tid, uint64_t directory)
+{
+    const uint64_t id = fence_count(mount) ? lost_entries_find(mount->lost_entries, tid, directory) : 0;
+    return id && fence_holds(mount, tid, 0) ? id : 0;
+}
+
 /* Returns the locked handle with its listing, which is new at offset 0. Otherwise replies with an error. */
 static struct handle *lock_listed(fuse_req_t req, fuse_ino_t ino, off_t offset, const struct fuse_file_info *fi)
 {
@@ -155,7 +163,7 @@ static struct handle *lock_listed(fuse_req_t req, fuse_ino_t ino, off_t offset, 
     if (!handle) {
         reply_code(req, ERR_INVALID);
     } else if (!offset || !handle->listing) {
-        const uint64_t omitted = lost_entries_find(mount, fuse_req_ctx(req)->pid, handle->id);
+        const uint64_t omitted = find_omitted(mount, fuse_req_ctx(req)->pid, handle->id);
         listing_free(handle->listing);
         cache_begin_read(mount->cache);
         handle->listing = list_directory(mount, ino, omitted);

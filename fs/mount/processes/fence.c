@@ -31,7 +31,6 @@ void fence_free(struct fence *fence)
             close(fence->list[i].pidfd);
     mutex_destroy(&fence->lock);
     free(fence->list);
-    free(fence->lost_entries);
     free(fence);
 }
 

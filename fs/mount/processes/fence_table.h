@@ -26,8 +26,6 @@ struct fence {
     struct mutex lock;
     struct fenced *list;
     size_t capacity;
-    struct lost_entry *lost_entries; /* See lost_entries.h. The lock protects this list too. */
-    size_t lost_entry_count;
 };
 
 /* The caller of these holds the lock. */

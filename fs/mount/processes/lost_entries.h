@@ -6,17 +6,22 @@
 #ifndef PACT_LOST_ENTRIES_H
 #define PACT_LOST_ENTRIES_H
 
-#include "fs/mount/base/mount.h"
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
 
 struct lost_entry {
     uint64_t id, directory;
     pid_t owner;
 };
 
+struct lost_entries *lost_entries_new(void);
+void lost_entries_free(struct lost_entries *entries);
+
 /* Takes over the list in place of the last one. An empty list changes nothing, because a loss may be told twice. */
-void lost_entries_replace(struct mount *mount, struct lost_entry *list, size_t count);
-/* Returns the entry that a listing of the directory omits for this thread, or 0. That is the only entry of the thread's
- * process there, or else of its nearest ancestor with any. It is cheap as long as nobody is fenced. */
-uint64_t lost_entries_find(struct mount *mount, pid_t tid, uint64_t directory);
+void lost_entries_replace(struct lost_entries *entries, struct lost_entry *list, size_t count);
+/* Returns the only entry that the thread's process had in the directory, or else its nearest ancestor with any. Returns
+ * 0 if there is none, or if that owner had several. A pid may have been reused, so the caller checks the fence. */
+uint64_t lost_entries_find(struct lost_entries *entries, pid_t tid, uint64_t directory);
 
 #endif

@@ -305,7 +305,7 @@ static bool is_kept_by_lock(struct mount *mount, uint64_t id)
 }
 
 /* The caller holds the lock. */
-static bool is_kept(struct mount *mount, uint64_t id)
+static bool outlives_owner(struct mount *mount, uint64_t id)
 {
     const struct keeper *keeper;
     DL_SEARCH_SCALAR(mount->owners->keepers, keeper, id, id);
@@ -318,7 +318,7 @@ static bool collect(struct mount *mount, struct owner *owner, struct removal *re
     struct owned *owned;
     DL_FOREACH(owner->nodes, owned)
     {
-        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || is_kept(mount, owned->id))
+        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || outlives_owner(mount, owned->id))
             continue;
         owned->in_flight = true;
         removal->ids[removal->count++] = owned->id;
@@ -376,7 +376,7 @@ static void fence_job(struct mount *mount, uint64_t key)
     mutex_lock(&mount->owners->lock);
     const struct owner *owner = find_owner(mount->owners, key);
     for (const struct owned *owned = owner ? owner->nodes : NULL; owned && !job.leader.pid; owned = owned->next)
-        if (owned->leader.pid && !is_kept(mount, owned->id))
+        if (owned->leader.pid && !outlives_owner(mount, owned->id))
             job = (struct owning){.claim = owned->claim, .leader = owned->leader};
     mutex_unlock(&mount->owners->lock);
     if (job.leader.pid)
@@ -718,7 +718,7 @@ void owners_lose(struct mount *mount)
     }
     owned_clear(mount->owners);
     mutex_unlock(&mount->owners->lock);
-    lost_entries_replace(mount, lost, count);
+    lost_entries_replace(mount->lost_entries, lost, count);
 }
 
 uint64_t owners_count(struct mount *mount)

@@ -53,6 +53,7 @@
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
+#include "fs/mount/processes/lost_entries.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/record.h"
 #include "fs/mount/versions/version_settle.h"
@@ -399,6 +400,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .backups = backups_new(),
         .owners = owners_new(options->handover),
         .fence = fence_new(options->lost, options->handover),
+        .lost_entries = lost_entries_new(),
         .record = find_record(options),
         .memory = options->memory ? options->memory : DEFAULT_VIEW_BYTES,
         .writes_through = options->writes_through,
@@ -548,6 +550,7 @@ void mount_stop(struct mount *mount)
     record_close(mount->record, !fence_sweep(mount));
     owners_free(mount->owners);
     fence_free(mount->fence);
+    lost_entries_free(mount->lost_entries);
     holders_free(mount->holders);
     inodes_free(mount->inodes);
     calls_free(mount->calls);
