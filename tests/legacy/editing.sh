@@ -66,20 +66,20 @@ row python "NamedTemporaryFile, flushed for a child to read" flushed_for_a_child
 history_append() {
     printf 'echo one\nexit\n' | HISTFILE=$A/edit/history bash --norc -i >/dev/null 2>&1
     sync_b
-    printf 'shopt -s histappend\necho two\nexit\n' | HISTFILE=$B/edit/history bash --norc -i >/dev/null 2>&1
+    printf 'shopt -s histappend\necho two\nexit\n' | HISTFILE=$B/edit/history on_b bash --norc -i >/dev/null 2>&1
     sync_b
-    grep -qx 'echo one' "$B/edit/history" && grep -qx 'echo two' "$B/edit/history"
+    on_b grep -qx 'echo one' "$B/edit/history" && on_b grep -qx 'echo two' "$B/edit/history"
 }
+append() { for i in {1..50}; do echo "$1 $i" >>"$2/edit/log"; done; } # NAME MOUNT
 both_append() {
-    local i
     : >edit/log
-    for i in {1..50}; do echo "a $i" >>"$A/edit/log"; done &
-    for i in {1..50}; do echo "b $i" >>"$B/edit/log"; done
+    append a "$A" &
+    on_b append b "$B"
     wait $!
     sync_b
-    [[ $(wc -l <"$B/edit/log") == 100 && $(grep -c '^[ab] [0-9]*$' "$B/edit/log") == 100 ]]
+    [[ $(on_b grep -c '' "$B/edit/log") == 100 && $(on_b grep -c '^[ab] [0-9]*$' "$B/edit/log") == 100 ]]
 }
-with_tee() { echo x | tee -a "$A/edit/tee" && echo y | tee -a "$B/edit/tee" && text_on_b edit/tee $'x\ny'; }
+with_tee() { echo x | tee -a "$A/edit/tee" && echo y | on_b tee -a "$B/edit/tee" && text_on_b edit/tee $'x\ny'; }
 row "bash history" "histappend, one host after the other" history_append
 row "echo >>" "100 lines from two hosts at once: each is there, whole" both_append
 row "tee -a" "appends, on either host" with_tee
@@ -103,15 +103,15 @@ with_rsync() {
 rsync_in_place() {
     cp -a "$source_tree" "$WORK/changed" && echo more >>"$WORK/changed/etc/stdio.h" &&
         rsync -a --inplace --no-whole-file "$WORK/changed/" rsync/ && sync_b &&
-        cmp "$WORK/changed/etc/stdio.h" "$B/rsync/etc/stdio.h"
+        on_b cmp "$WORK/changed/etc/stdio.h" "$B/rsync/etc/stdio.h"
 }
 with_tar() { mkdir tar && tar -C "$source_tree" -cf - . | tar -C tar -xpf - && arrived tar; }
-tar_out() { tar -C "$B/tar" -czf "$WORK/out.tgz" . && [[ $(tar -tzf "$WORK/out.tgz" | grep -c etc/stdio.h) == 1 ]]; }
+tar_out() { on_b tar -C "$B/tar" -czf "$WORK/out.tgz" . && [[ $(tar -tzf "$WORK/out.tgz" | grep -c etc/stdio.h) == 1 ]]; }
 with_install() {
     install -d -m 750 inst/etc && install -m 640 -o 12001 -g 13001 "$source_tree/etc/stdio.h" inst/etc/ && sync_b &&
-        [[ $(stat -c '%a %u:%g' "$B/inst/etc/stdio.h") == '640 12001:13001' && $(stat -c %a "$B/inst/etc") == 750 ]]
+        [[ $(on_b stat -c '%a %u:%g' "$B/inst/etc/stdio.h") == '640 12001:13001' && $(on_b stat -c %a "$B/inst/etc") == 750 ]]
 }
-runs_there() { [[ $("$B/tar/bin/run") == deployed ]]; }
+runs_there() { [[ $(on_b "$B/tar/bin/run") == deployed ]]; }
 releases() {
     mkdir -p releases/1 releases/2 && echo 1 >releases/1/version && echo 2 >releases/2/version &&
         ln -sfn releases/1 current && text_on_b current/version 1 &&
@@ -122,7 +122,7 @@ switching() {
     local i missed=0
     for i in {1..100}; do ln -sfn "releases/$((i % 2 + 1))" next && mv -T next current; done &
     while kill -0 $! 2>/dev/null; do
-        [[ $(cat "$B/current/version" 2>&1) == [12] ]] || missed=$((missed + 1))
+        [[ $(on_b cat "$B/current/version" 2>&1) == [12] ]] || missed=$((missed + 1))
     done
     wait $!
     ((missed == 0)) || { echo "missed $missed times" && return 1; }
@@ -131,7 +131,7 @@ changes_all() { chmod -R go-rwx tar && chown -R 12001:13001 tar && same_on_b tar
 removes_all() { [[ -e $B/tar ]] && rm -rf tar && sync_b && [[ ! -e $B/tar ]]; }
 touches() { touch -r moved/etc/stdio.h edit/file && touch -d 2030-01-01 edit/tee && same_on_b edit; }
 zips() {
-    gzip moved/etc/stdio.h && sync_b && gunzip "$B/moved/etc/stdio.h.gz" && sync "$A" &&
+    gzip moved/etc/stdio.h && sync_b && on_b gunzip "$B/moved/etc/stdio.h.gz" && sync "$A" &&
         cmp "$source_tree/etc/stdio.h" moved/etc/stdio.h
 }
 row "cp -a" "a tree, with modes, owners, times and links" with_cp

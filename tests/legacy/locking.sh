@@ -14,25 +14,25 @@ hold() {
 
 with_flock() {
     hold flock flock "$A/l/flock" bash -c 'echo held; exec sleep 1000' || return 1
-    ! flock -n "$B/l/flock" true && ! flock -w 0.3 "$B/l/flock" true || return 1
-    ! flock -s -n "$B/l/flock" true || return 1
+    ! on_b flock -n "$B/l/flock" true && ! on_b flock -w 0.3 "$B/l/flock" true || return 1
+    ! on_b flock -s -n "$B/l/flock" true || return 1
     stop "$STARTED"
-    timeout 60 flock "$B/l/flock" true
+    on_b timeout 60 flock "$B/l/flock" true
 }
 flock_shared() {
     hold shared flock -s "$A/l/shared" bash -c 'echo held; exec sleep 1000' || return 1
-    flock -s -n "$B/l/shared" true && ! flock -n "$B/l/shared" true
+    on_b flock -s -n "$B/l/shared" true && ! on_b flock -n "$B/l/shared" true
     local status=$?
     stop "$STARTED"
     return "$status"
 }
 flock_killed() {
     hold killed flock -o "$A/l/killed" bash -c 'echo held; exec sleep 1000' || return 1
-    ! flock -n "$B/l/killed" true || return 1
+    ! on_b flock -n "$B/l/killed" true || return 1
     pkill -9 -P "$STARTED"
     kill -9 "$STARTED"
     wait "$STARTED" 2>/dev/null
-    timeout 60 flock "$B/l/killed" true
+    on_b timeout 60 flock "$B/l/killed" true
 }
 # As a cron job on two hosts: one of them runs.
 cron_job() {
@@ -40,7 +40,7 @@ cron_job() {
     # shellcheck disable=SC2016  # for the shell that runs it
     local job='echo ran >>"$0/l/ran"; until [[ -e "$0/l/go" ]]; do sleep 0.05; done'
     flock -n "$A/l/cron" bash -c "$job" "$A" &
-    eventually test -e "$B/l/ran" && ! flock -n "$B/l/cron" bash -c "$job" "$B" && touch "$B/l/go"
+    eventually test -e "$B/l/ran" && ! on_b flock -n "$B/l/cron" bash -c "$job" "$B" && on_b touch "$B/l/go"
     local status=$?
     touch "$A/l/go"
     wait $!
@@ -54,7 +54,7 @@ row "flock -n" "a cron job on one host only" cron_job
 # It is opened for writing, which cuts it, and written through another descriptor; closing the first changes nothing.
 pid_in_lock() {
     bash -c 'exec 9>"$0"; flock 9; echo $$ >"$0"; [[ $(cat "$0") == "$$" ]] && echo $$ >"$1"' "$A/l/pid" "$WORK/pid" &&
-        sync_b && cmp "$B/l/pid" "$WORK/pid"
+        sync_b && on_b cmp "$B/l/pid" "$WORK/pid"
 }
 row bash 'exec 9>lock; flock 9; echo $$ >lock' pid_in_lock
 
@@ -73,9 +73,9 @@ except BlockingIOError:
 END
     hold "python-$1" /usr/bin/python3 "$WORK/lock.py" "$A/l/python-$1" "$1" hold || return 1
     local status=0
-    /usr/bin/python3 "$WORK/lock.py" "$B/l/python-$1" "$1" || status=$?
+    on_b /usr/bin/python3 "$WORK/lock.py" "$B/l/python-$1" "$1" || status=$?
     stop "$STARTED"
-    [[ $status == 11 ]] && eventually /usr/bin/python3 "$WORK/lock.py" "$B/l/python-$1" "$1"
+    [[ $status == 11 ]] && eventually on_b /usr/bin/python3 "$WORK/lock.py" "$B/l/python-$1" "$1"
 }
 row "python fcntl.lockf" "refused, then free" posix_lock lockf
 row "python fcntl.flock" "refused, then free" posix_lock flock
@@ -83,7 +83,8 @@ with_perl() {
     # shellcheck disable=SC2016  # perl's own
     hold perl perl -e 'use Fcntl ":flock"; $| = 1; open F, ">>", $ARGV[0]; flock F, LOCK_EX; print "held\n"; sleep' "$A/l/perl" ||
         return 1
-    ! perl -e 'use Fcntl ":flock"; open F, ">>", $ARGV[0]; exit !flock F, LOCK_EX | LOCK_NB' "$B/l/perl"
+    # shellcheck disable=SC2016  # perl's own
+    ! on_b perl -e 'use Fcntl ":flock"; open F, ">>", $ARGV[0]; exit !flock F, LOCK_EX | LOCK_NB' "$B/l/perl"
     local status=$?
     stop "$STARTED"
     return "$status"
@@ -91,13 +92,14 @@ with_perl() {
 row "perl flock" "refused" with_perl
 
 echo "# by names"
+create() (set -C && echo "$1" >"$2") # TEXT FILE
 with_noclobber() {
-    (set -C && echo a >"$A/l/excl") 2>/dev/null && ! (set -C && echo b >"$B/l/excl") 2>/dev/null && text_on_b l/excl a
+    create a "$A/l/excl" && ! on_b create b "$B/l/excl" && text_on_b l/excl a
 }
-with_mkdir() { mkdir "$A/l/dir" && ! mkdir "$B/l/dir" && rmdir "$B/l/dir" && mkdir "$B/l/dir"; }
+with_mkdir() { mkdir "$A/l/dir" && ! on_b mkdir "$B/l/dir" && on_b rmdir "$B/l/dir" && on_b mkdir "$B/l/dir"; }
 with_symlink() {
-    ln -s "a:$$" "$A/l/link" && ! ln -s "b:$$" "$B/l/link" && [[ $(readlink "$B/l/link") == "a:$$" ]] && rm "$B/l/link" &&
-        ln -s "b:$$" "$B/l/link"
+    ln -s "a:$$" "$A/l/link" && ! on_b ln -s "b:$$" "$B/l/link" && [[ $(on_b readlink "$B/l/link") == "a:$$" ]] && on_b rm "$B/l/link" &&
+        on_b ln -s "b:$$" "$B/l/link"
 }
 # 200 times both hosts at once: one wins.
 race() { # MOUNT: a line for each win
@@ -108,7 +110,7 @@ contested() {
     local wins
     mkdir "$A/l/won" && sync_b
     race "$A" >"$WORK/won" &
-    wins=$(race "$B" | wc -l)
+    wins=$(on_b race "$B" | wc -l)
     wait $!
     wins=$((wins + $(wc -l <"$WORK/won")))
     ((wins == 200)) || { echo "$wins wins of 200" && return 1; }
@@ -120,16 +122,19 @@ row "ln -s" "a lock that says whose it is" with_symlink
 
 # In the background it still has to write its pid, and to become the program, when start-stop-daemon has returned.
 sleeps() { [[ -s $1 && $(readlink "/proc/$(<"$1")/exe") == "$(readlink -f /bin/sleep)" ]]; }
+start_daemon() { start-stop-daemon --start --background --make-pidfile --pidfile "$1" --startas "$2" -- "${@:3}"; } # PIDFILE COMMAND...
+stop_daemon() { start-stop-daemon --stop --remove-pidfile --retry 10 --pidfile "$1"; }
 with_daemon() {
-    start-stop-daemon --start --background --make-pidfile --pidfile "$A/l/daemon.pid" --startas /bin/sleep -- 60 &&
-        eventually sleeps "$A/l/daemon.pid" || return 1
-    sync_b
-    local pid again=0
-    pid=$(<"$B/l/daemon.pid")
-    start-stop-daemon --start --oknodo --pidfile "$B/l/daemon.pid" --exec /bin/sleep --test -- 60 >"$WORK/again" || again=$?
-    [[ $again == 0 ]] && grep -q 'already running' "$WORK/again" &&
-        start-stop-daemon --stop --remove-pidfile --retry 10 --pidfile "$B/l/daemon.pid" && ! kill -0 "$pid" 2>/dev/null &&
-        [[ ! -e $B/l/daemon.pid ]]
+    start_daemon "$A/l/daemon.pid" /bin/sleep 60 && eventually sleeps "$A/l/daemon.pid" && ! start_daemon "$A/l/daemon.pid" /bin/sleep 60 &&
+        stop_daemon "$A/l/daemon.pid" && [[ ! -e $A/l/daemon.pid ]]
+}
+# The other host has used few pids, so none of its processes has the first daemon's pid.
+daemon_on_both() {
+    echo 30000 >/proc/sys/kernel/ns_last_pid
+    start_daemon "$A/l/both.pid" /bin/sleep 60 && eventually sleeps "$A/l/both.pid" && sync_b || return 1
+    local first
+    first=$(<"$A/l/both.pid")
+    on_b start_daemon "$B/l/both.pid" /bin/sleep 60 && eventually on_b sleeps "$B/l/both.pid" && on_b stop_daemon "$B/l/both.pid" && kill "$first"
 }
 with_logrotate() {
     mkdir "$A/rotate" && echo line >"$A/rotate/log" && chmod 755 "$A/rotate" && sync_b
@@ -140,15 +145,22 @@ with_logrotate() {
             "$mnt/rotate/log" "$mnt" >"$WORK/logrotate.${mnt##*/}"
     done
     hold logrotate logrotate -f -s "$A/rotate/state" "$WORK/logrotate.a" || return 1
-    ! logrotate -f -s "$B/rotate/state" "$WORK/logrotate.b" >"$WORK/second" 2>&1 && touch "$B/rotate/go" && wait "$STARTED" &&
+    ! on_b logrotate -f -s "$B/rotate/state" "$WORK/logrotate.b" >"$WORK/second" 2>&1 && on_b touch "$B/rotate/go" && wait "$STARTED" &&
         grep -q 'state file .* is already locked' "$WORK/second" && text_on_b rotate/log.1 line
 }
-row "start-stop-daemon --pidfile" "started once, stopped by the pid" with_daemon
+row "start-stop-daemon --pidfile" "on one host: started once, stopped by the pid" with_daemon
+row_unsafe "start-stop-daemon --pidfile" "on two hosts" "both hosts start the daemon" daemon_on_both
+# shellcheck disable=SC2086  # Each argument is a command with its options.
 by_link() { # LOCK UNLOCK: one by lockfile-progs or dotlockfile, which make a file and link it to the lock's name
-    $1 "$A/l/linked" && sync_b && ! $1 "$B/l/linked" && $2 "$A/l/linked" && sync_b && $1 "$B/l/linked" && $2 "$B/l/linked"
+    $1 "$A/l/linked" && sync_b && ! on_b $1 "$B/l/linked" && $2 "$A/l/linked" && sync_b && on_b $1 "$B/l/linked" && on_b $2 "$B/l/linked"
 }
 row lockfile-progs "lockfile-create: the second host is refused, until lockfile-remove" by_link "lockfile-create -r 0" lockfile-remove
 row dotlockfile "the second host is refused, until it is unlocked" by_link "dotlockfile -r 0 -l" "dotlockfile -u"
+# With -p, the lock file has the pid of the caller, which is a new subshell with a high pid.
+by_link_with_pid() {
+    (dotlockfile -p -r 0 -l "$A/l/with-pid" && ! dotlockfile -p -r 0 -l "$A/l/with-pid" && sync_b && on_b dotlockfile -p -r 1 -l "$B/l/with-pid")
+}
+row_unsafe "dotlockfile -p" "on two hosts" "the second host takes the lock for stale" by_link_with_pid
 row logrotate "its state file is locked: the second host does not rotate" with_logrotate
 copytruncate() {
     local line
@@ -163,7 +175,7 @@ copytruncate() {
     done
     printf '7\n\n' >"$WORK/lines" && wait "$STARTED" && sync_b
     # The daemon writes on at its old offset, which leaves a hole, as on a local disk.
-    diff <(seq 7) <(cat "$B"/copied/log{.3,.2,.1,} | tr -d '\0')
+    diff <(seq 7) <(on_b cat "$B"/copied/log{.3,.2,.1,} | tr -d '\0')
 }
 row logrotate "copytruncate of a log that is written without O_APPEND: each line is kept once" copytruncate
 
@@ -173,18 +185,18 @@ with_sqlite() {
     sql "$A/l/db" 'create table t (host text, n integer)' || return 1
     local i
     for i in {1..20}; do sql "$A/l/db" "insert into t values ('a', $i)"; done &
-    for i in {1..20}; do sql "$B/l/db" "insert into t values ('b', $i)"; done
+    for i in {1..20}; do on_b sql "$B/l/db" "insert into t values ('b', $i)"; done
     wait $!
     sync_b
-    [[ $(sql "$B/l/db" 'select count(*), count(distinct host) from t; pragma integrity_check') == $'40|2\nok' ]]
+    [[ $(on_b sql "$B/l/db" 'select count(*), count(distinct host) from t; pragma integrity_check') == $'40|2\nok' ]]
 }
 sqlite_transaction() {
     hold sqlite bash -c "(echo \"begin exclusive; insert into t values ('c', 1); select 'held';\"; sleep 1000) | exec sqlite3 '$A/l/db'" ||
         return 1
-    ! sqlite3 "$B/l/db" "insert into t values ('d', 1)" 2>"$WORK/sqlite.err" && grep -q locked "$WORK/sqlite.err"
+    ! on_b sqlite3 "$B/l/db" "insert into t values ('d', 1)" 2>"$WORK/sqlite.err" && grep -q locked "$WORK/sqlite.err"
     local status=$?
     stop "$STARTED"
-    [[ $status == 0 && $(sql "$B/l/db" "select count(*) from t where host = 'c'") == 0 ]]
+    [[ $status == 0 && $(on_b sql "$B/l/db" "select count(*) from t where host = 'c'") == 0 ]]
 }
 row sqlite3 "two hosts insert into one table at once" with_sqlite
 row sqlite3 "a transaction keeps the other host out; it is rolled back when its process is killed" sqlite_transaction

@@ -2,7 +2,7 @@
 # Daemons that have their configuration, or what they serve, on the mount, where another host changes it.
 . "$(dirname "$0")/lib.sh"
 start_hosts
-chmod 755 "$WORK" "$A" "$B"
+chmod 755 "$WORK" "$A" && sync_b
 port=$(free_ports 3)
 get() { curl -s --max-time 10 "http://127.0.0.1:$port/$1"; }
 gets() { [[ $(get "$1") == "$2" ]]; }
@@ -17,12 +17,12 @@ start_nginx() {
     printf 'user root; daemon off; pid %s/nginx.pid; error_log stderr; worker_processes 1; events { }\nhttp { access_log off; include %s/nginx/*.conf; }\n' \
         "$WORK" "$B" >"$WORK/nginx.conf"
     site first && sync_b
-    start nginx nginx -c "$WORK/nginx.conf" -p "$WORK"
+    start_on_b nginx nginx -c "$WORK/nginx.conf" -p "$WORK"
     NGINX=("${STARTED_ALL[@]}") STARTED_ALL=() # it serves the rows that follow, too
     eventually gets answer first
 }
 reloads() {
-    start reload bash -c "inotifywait -m -q -e moved_to '$B/nginx' | while read -r _; do nginx -c '$WORK/nginx.conf' -p '$WORK' -s reload; done"
+    start_on_b reload bash -c "inotifywait -m -q -e moved_to '$B/nginx' | while read -r _; do nginx -c '$WORK/nginx.conf' -p '$WORK' -s reload; done"
     watches_soon "$STARTED" "$B/nginx" || return 1
     site second && eventually gets answer second && site third && eventually gets answer third
 }
@@ -47,7 +47,7 @@ sock.sendto(query, ("127.0.0.1", int(sys.argv[1])))
 print(".".join(str(byte) for byte in sock.recv(512)[-4:]))
 END
     mkdir "$A/hosts" && echo 10.0.0.1 one.test >"$A/hosts/one" && sync_b
-    start dnsmasq dnsmasq -k -C /dev/null -R -h --port=$((port + 1)) --listen-address=127.0.0.1 --bind-interfaces --user=root \
+    start_on_b dnsmasq dnsmasq -k -C /dev/null -R -h --port=$((port + 1)) --listen-address=127.0.0.1 --bind-interfaces --user=root \
         --hostsdir="$B/hosts" --pid-file="$WORK/dnsmasq.pid"
     eventually dns one.test 10.0.0.1 && echo 10.0.0.2 two.test >"$A/hosts/two" && eventually dns two.test 10.0.0.2
 }
@@ -60,7 +60,7 @@ shell_daemon() {
 . "$1/conf/app"; echo "colour is $colour"
 inotifywait -m -q -e close_write,moved_to "$1/conf" | while read -r _; do . "$1/conf/app"; echo "colour is $colour"; done
 END
-    start daemon bash "$WORK/daemon" "$B"
+    start_on_b daemon bash "$WORK/daemon" "$B"
     watches_soon "$STARTED" "$B/conf" || return 1
     echo colour=green >"$A/conf/app" && eventually says daemon '^colour is green$' &&
         sed -i s/green/blue/ "$A/conf/app" && eventually says daemon '^colour is blue$' && ! says daemon '^colour is $'
@@ -68,7 +68,7 @@ END
 row "a shell daemon" "reads its configuration again, never half of it" shell_daemon
 
 python_serves() {
-    start http /usr/bin/python3 -m http.server --bind 127.0.0.1 --directory "$B/www" $((port + 2))
+    start_on_b http /usr/bin/python3 -m http.server --bind 127.0.0.1 --directory "$B/www" $((port + 2))
     local answer
     eventually curl -sf "http://127.0.0.1:$((port + 2))/page" && echo again >"$A/www/page" && sync_b &&
         answer=$(curl -sf "http://127.0.0.1:$((port + 2))/page") && [[ $answer == again ]]

@@ -5,7 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 start_hosts
 chmod 755 "$WORK"
-program() { /usr/bin/python3 -B "$LEGACY/sharing.py" "$@"; }
+program() {
+    local WITHIN
+    PWD=/ enter_host b
+    ON_B=${WITHIN[*]} /usr/bin/python3 -B "$LEGACY/sharing.py" "$@"
+}
 
 postgres_bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)
 as_nobody=(setpriv --reuid nobody --regid nogroup --clear-groups env -C / "PGHOST=$WORK/pg" PGDATABASE=postgres "PATH=$postgres_bin:$PATH")
@@ -41,6 +45,7 @@ for mode in delete truncate persist memory off; do
     row sqlite3 "journal_mode=$mode: four processes on two hosts count" program sqlite "$mode" {"$A","$B"}/"$mode.db"
 done
 row_needs shared_mappings sqlite3 "journal_mode=wal: four processes on one host count" program sqlite wal "$A/wal.db" "$A/wal.db"
+row_needs shared_mappings sqlite3 "journal_mode=wal: four processes on two hosts count, in turns" program sqlite wal {"$A","$B"}/turns.db
 
 # The command prints each reading of the file as a line of JSON.
 reads_whole() { program readings "$A/config" "$B/config" "$@"; }
