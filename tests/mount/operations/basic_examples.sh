@@ -19,7 +19,7 @@ mkdir "$a/lock/{seq}-holder"
 on 0 basic/fair-lock @/lock touch ran 2>/dev/null &
 check "a contender waits" eventually compgen -G "$a/lock/0000000010-*"
 rmdir "$a"/lock/0000000010-*
-check "  and fails when its entry is lost" ends_with 2 $!
+check "  and fails when its entry is lost" ends_with 75 $!
 
 on 0 basic/elect @/election sleep 1000 &
 leader=$!
