@@ -37,6 +37,28 @@ check_reloads() { # FIRST SECOND: the directories of the programs
 check_reloads "$RELEASED" "$PACT_BIN"
 check_reloads "$PACT_BIN" "$RELEASED"
 
+echo "# recipes"
+has_locked_place() { grep -qs '^\. flock shared holds' "$A/$1"/0*/.pact/locks; } # QUEUE
+install_program "$PACT_BIN/pactfs"
+mount_installed "$A" "$SERVERS" -o "$PATIENT"
+"$PACT_BIN/pactfs-queue-lock" "$A/before" env -C "$WORK" sh -c ': >runs; exec sleep 1000' &
+jobs=($!)
+eventually test -e "$WORK/runs" || fail "the job does not start"
+"$RELEASED/pactfs-queue-lock" "$A/before" true &
+waiter=$!
+check "today's mount keeps a place without a lock" not has_locked_place before
+install_program "$RELEASED/pactfs"
+check "the mount is reloaded with the last release" reload "$A"
+check "the recipe then takes the lock" eventually has_locked_place before
+"$PACT_BIN/pactfs-queue-lock" "$A/after" sleep 1000 &
+jobs+=($!)
+check "so does a new recipe" eventually has_locked_place after
+check "the last release's recipe waits" not has_exited "$waiter"
+kill "${jobs[@]}"
+check "  until the job has ended" wait "$waiter"
+wait "${jobs[@]}"
+stop_mount "$A"
+
 echo "# many cached files"
 make_teams
 install_program "$RELEASED/pactfs"
