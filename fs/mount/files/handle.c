@@ -226,18 +226,17 @@ void handles_each(struct mount *mount, void (*visit)(struct handle *handle, void
     struct handles *handles = mount->handles;
     size_t count = 0;
     mutex_lock(&handles->lock);
-    uint64_t *fhs = mem_array(HASH_COUNT(handles->table) + 1, sizeof *fhs);
-    for (const struct slot *slot = handles->table; slot; slot = slot->hh.next)
-        fhs[count++] = slot->fh;
+    struct handle **all = mem_array(HASH_COUNT(handles->table) + 1, sizeof(struct handle *));
+    for (const struct slot *slot = handles->table; slot; slot = slot->hh.next) {
+        slot->handle->refs++;
+        all[count++] = slot->handle;
+    }
     mutex_unlock(&handles->lock);
     for (size_t i = 0; i < count; i++) {
-        struct handle *handle = handle_lock(mount, fhs[i]);
-        if (!handle)
-            continue;
-        visit(handle, arg);
-        handle_unlock(handle);
+        visit(all[i], arg);
+        handle_unref(all[i]);
     }
-    free(fhs);
+    free(all);
 }
 
 void handle_drop(struct handle *handle)

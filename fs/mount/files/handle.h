@@ -75,8 +75,8 @@ bool handle_try_ref(struct handle *handle);
 void handle_unref(struct handle *handle);
 void handle_relock(struct handle *handle);
 
-/* Visits each handle that is open at the call, and locks it meanwhile. The caller holds no lock. A handle whose open is
- * under way may still lack its file. */
+/* Visits each handle that is open at the call. The caller holds no lock. The handles are not locked, because a thread
+ * may hold such a lock while /proc stalls it. A handle whose open is under way may still lack its file. */
 void handles_each(struct mount *mount, void (*visit)(struct handle *handle, void *arg), void *arg);
 
 /* Turns an open unnamed file, and its handles, into the znode `id`, as files_name does. */

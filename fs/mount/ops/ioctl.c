@@ -15,6 +15,7 @@ static int keep_directory(fuse_req_t req, struct handle *handle)
     struct mount *mount = handle->mount;
     if (handle_is_marked(handle, HANDOVER_KEEPS))
         return ERR_OK;
+    const uint64_t session = atomic_load(&mount->own_session);
     int code = handle_lost(handle) ? ERR_SESSION_EXPIRED : mount_may_change(req);
     if (code == ERR_OK)
         code = owners_keep(mount, handle->id, handle->fh);
@@ -22,6 +23,10 @@ static int keep_directory(fuse_req_t req, struct handle *handle)
         return code;
     handle_mark(handle, HANDOVER_LOCKED, true);
     handle_mark(handle, HANDOVER_KEEPS, true);
+    if (atomic_load(&mount->own_session) != session) { /* The loss may have missed the marks. */
+        handle_lose_lock(handle);
+        return ERR_SESSION_EXPIRED;
+    }
     fence_sees(mount, fuse_req_ctx(req)->pid);
     files_locked(mount, handle->mode.opener, true); /* The job's input may have been opened before its turn. */
     return ERR_OK;
