@@ -1,7 +1,8 @@
 """contract.py WORK - prints a line for each way to lock under each kind of trouble: the cell, a tab, and the outcome.
 
-The old job runs on the mount `a`, which this program starts, and the next holder on the mount `b`. All rows of a column
-run at once. The outcome says what has kept the next holder alone, or begins with "broken"."""
+The old job runs on the mount `a`, which this program starts, and the next holder on the mount `b`, whose host $ON_B
+enters. All rows of a column run at once.
+The outcome says what has kept the next holder alone, or begins with "broken"."""
 import contextlib
 import fcntl
 import os
@@ -135,6 +136,8 @@ class Cell:
     def spawn(self, mount, job, before=(), **options):
         directory = WORK / mount / self.name
         variables = dict(O=self.out, D=directory, L=directory / 'lock', P=f'/{self.name}/lock', R=RECIPES, FCNTL=FCNTL)
+        if mount == 'b':
+            before = *os.environ['ON_B'].split(), *before
         with open(self.out / 'said', 'a') as said:
             self.started.append(subprocess.Popen([*before, 'sh', '-c', ROWS[self.row], 'sh', 'sh', '-c', job], stdout=said,
                                                  stderr=said, env=os.environ | variables, **{'start_new_session': True} | options))
@@ -155,7 +158,7 @@ class Cell:
     def start(self, before=(), mount='a', **options):
         self.wrapper = self.spawn(mount, OLD_JOB, before, **options)
         wait_until('the job runs', lambda: self.has('runs') and self.has('tries'))
-        if before and before[0] != 'setsid':
+        if mount == 'b' or (before and before[0] != 'setsid'):
             self.wrapper = children(self.wrapper)[0]
 
     def free_turn(self):
