@@ -28,15 +28,15 @@ static char *take_addresses(char **rest)
 /* Joins the lines into one comma-separated list, in place. */
 static void join_lines(char *text)
 {
-    char *to = text;
-    for (char *rest = text; rest != NULL;) {
+    char *to = text, *rest = text;
+    do {
         const char *line = take_addresses(&rest);
         const size_t len = strlen(line);
         if (len > 0 && to != text)
             *to++ = ',';
         memmove(to, line, len);
         to += len;
-    }
+    } while (rest != NULL);
     *to = '\0';
 }
 
