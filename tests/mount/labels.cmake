@@ -10,7 +10,7 @@ set(mount_default
     processes lost_writes                                                    # processes that share a file
     tokens ttl owner_watch txn                                               # sequences, lifetimes and transactions
     crash durable ensemble orphans close_to_open versions                    # durable, exactly once, ordered and atomic
-    locks locks_herd session fence grace                                     # locked and fenced
+    locks locks_herd session fence grace locks_cut_off                       # locked and fenced
     ghost_kinds close_events missed fanotify                                 # events
     setup_hosts setup_leave grants members                                   # hosts, keys and members
     backup export setup_restore_command at authors apply                     # backups and history
