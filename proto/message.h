@@ -191,11 +191,12 @@ struct message_member {
 
 /* What a replica offers to ZooKeeper's clients. */
 enum zookeeper_feature {
-    ZOOKEEPER_KNOWN = 1,    /* always set, except by replicas of earlier releases */
-    ZOOKEEPER_PORT = 2,     /* The replica has a ZooKeeper port. */
-    ZOOKEEPER_SASL = 4,     /* Clients can authenticate with SASL. */
-    ZOOKEEPER_X509 = 8,     /* A TLS port checks the certificates of clients. */
-    ZOOKEEPER_WAY_BACK = 16 /* This replica or a connected member has --zookeeper-way-back. */
+    ZOOKEEPER_KNOWN = 1,         /* always set, except by replicas of earlier releases */
+    ZOOKEEPER_PORT = 2,          /* The replica has a ZooKeeper port. */
+    ZOOKEEPER_SASL = 4,          /* Clients can authenticate with SASL. */
+    ZOOKEEPER_X509 = 8,          /* A TLS port checks the certificates of clients. */
+    ZOOKEEPER_WAY_BACK = 16,     /* This replica or a connected member has --zookeeper-way-back. */
+    ZOOKEEPER_AWAITS_SWITCH = 32 /* The replica keeps its ZooKeeper ports closed until a switch. */
 };
 
 /* The place that a member's host had in ZooKeeper's ensemble when `pactctl from-zookeeper` converted its files. */

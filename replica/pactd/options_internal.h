@@ -15,6 +15,7 @@ struct raw {
     char *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble, *zookeeper_sasl, *zookeeper_keytab,
         *zookeeper_max_write;
     char *zookeeper_sasl_remove, *zookeeper_sasl_super, *zookeeper_require_auth, *zookeeper_way_back;
+    char *zookeeper_await_switch;
     char *saved_members;     /* It is no setting: see CONFIG_SETUP_MARK. */
     uint8_t recover_repeats; /* the lines with `recover` in the file after the first */
     bool check;

@@ -207,6 +207,7 @@ static void take_policy(const struct raw *raw, struct options *options)
     take_max_write(raw->zookeeper_max_write, &policy->max_write_bytes);
     take_sasl(raw, policy);
     policy->keeps_way_back = take_flag("zookeeper-way-back", raw->zookeeper_way_back);
+    policy->awaits_switch = take_flag("zookeeper-await-switch", raw->zookeeper_await_switch);
 }
 
 void options_free_zookeeper(struct options *options)

@@ -60,6 +60,7 @@ static const char help_continued[] =
     "  --zookeeper-timeouts MIN-MAX  the range of their session timeouts in ms (default 4000-300000)\n"
     "  --zookeeper-max-write SIZE    refuse their larger writes, as ZooKeeper's jute.maxbuffer does (default 17M)\n"
     "  --zookeeper-way-back          let their new sessions survive `pactctl to-zookeeper`, with guessable passwords\n"
+    "  --zookeeper-await-switch      keep their ports closed until `pactctl from-zookeeper` has converted the tree\n"
     "  --zookeeper-tls [HOST:]PORT   serve ZooKeeper clients with TLS, on any address\n"
     "  --zookeeper-cert FILE         the certificate for TLS and any intermediate certificates, in PEM format\n"
     "  --zookeeper-cert-key FILE     the private key of that certificate, in PEM format\n"
@@ -103,6 +104,7 @@ static const struct setting {
                 {"zookeeper-timeouts", offsetof(struct raw, zookeeper_timeouts)},
                 {"zookeeper-plain", offsetof(struct raw, zookeeper_plain)},
                 {"zookeeper-way-back", offsetof(struct raw, zookeeper_way_back)},
+                {"zookeeper-await-switch", offsetof(struct raw, zookeeper_await_switch)},
                 {"zookeeper-super", offsetof(struct raw, zookeeper_super)},
                 {"zookeeper-as", offsetof(struct raw, zookeeper_as)},
                 {"zookeeper-tls", offsetof(struct raw, zookeeper_tls)},
@@ -214,6 +216,7 @@ static bool is_flag(const struct setting *setting)
 {
     return setting->at == offsetof(struct raw, zookeeper_plain) ||
            setting->at == offsetof(struct raw, zookeeper_way_back) ||
+           setting->at == offsetof(struct raw, zookeeper_await_switch) ||
            setting->at == offsetof(struct raw, zookeeper_require_auth) ||
            setting->at == offsetof(struct raw, http_locks) || setting->at == offsetof(struct raw, adopt) ||
            setting->at == offsetof(struct raw, recover);

@@ -14,6 +14,7 @@ struct zk_policy {
     struct authenticator *sasl; /* NULL if SASL is not configured */
     bool requires_sasl;         /* Clients must authenticate by SASL before any other request. */
     bool keeps_way_back;        /* New sessions get the passwords that ZooKeeper accepts. */
+    bool awaits_switch;         /* Only a tree that has come from ZooKeeper is served. */
     uint64_t max_write_bytes;   /* of a request that writes, without its length prefix; 0 sets no further limit */
 };
 

@@ -86,13 +86,15 @@ static void propose_port(struct switch_run *run, const char *name, const struct 
                      "pactd.conf has %s = %s, but clients may use other addresses: ZooKeeper has %s", name, own, value);
 }
 
-/* Only this setting keeps the ports of a prepared replica closed. A replica that has given its data back cannot start.
- */
+/* Each of these settings keeps the ports of an empty cluster closed. A replica that has given its data back cannot
+ * start. */
 static void propose_way_back(struct switch_run *run)
 {
-    static const char name[] = "zookeeper-way-back";
+    static const char way_back[] = "zookeeper-way-back", name[] = "zookeeper-await-switch";
+    propose_setting(run, WARNING, way_back, "yes");
     propose_setting(run, WARNING, name, "yes");
-    if (run->host != NULL && !has_setting(run, name, "yes") && !switch_is_given_back(run))
+    if (run->host != NULL && !has_setting(run, name, "yes") && !has_setting(run, way_back, "yes") &&
+        !switch_is_given_back(run))
         findings_add(&run->findings, kind_of_lack(run, DOUBT),
                      "without %s, pactd could serve an empty tree on ZooKeeper's port after an abort or a reboot",
                      name);

@@ -8,7 +8,6 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "proto/net/address.h"
 #include "replica/runtime/history/restore.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
@@ -16,7 +15,6 @@
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/zookeeper/zk_internal.h"
 #include "replica/state/zk_origin.h"
-#include "replica/zk/port/port_tls.h"
 #include "replica/zk/quota.h"
 #include "replica/zk/refusal.h"
 
@@ -306,6 +304,7 @@ bool zk_run(struct replica *replica)
         return false;
     if (replica->zookeeper.sends_events)
         return true;
+    zk_listen_after_switch(zk);
     if (zk->has_guests && (zk->zxid != state_zxid(replica->state) || !zk_is_read_only(zk)))
         zk_sessions_dismiss_guests(zk);
     if (zk->zxid != state_zxid(replica->state))
@@ -327,51 +326,16 @@ bool zk_run(struct replica *replica)
     return zk_port_run(zk->port) || more || replica->clients_resend;
 }
 
-/* `tls` is NULL for the plain-text port. */
-static int listen_for_clients(struct zk *zk, const char *address, struct port_tls *tls, char *text, size_t text_len)
-{
-    struct addresses addresses;
-    char why[256] = "";
-    if (!address)
-        return ERR_OK;
-    int code = address_find(address, &addresses, text, text_len);
-    if (code != ERR_OK)
-        return code;
-    code = zk_port_listen(zk->port, (const struct sockaddr *)&addresses.list[0].at, tls, why, sizeof why);
-    if (code != ERR_OK)
-        snprintf(text, text_len, "%s: %s", address, why);
-    else
-        report(REPORT_INFO, "ZooKeeper's clients are served %son port %u", tls ? "with TLS " : "",
-               zk_port_number(zk->port, tls != NULL));
-    return code;
-}
-
-/* A cluster that is prepared for a switch must not take ZooKeeper's port at a reboot, and show an empty tree there. The
- * root gets an ACL from the first client or import. */
-static bool awaits_switch(const struct state *state)
-{
-    return cluster_is_named(state) && state_zk_origin(state)->zxid == 0 &&
-           node_acl(state_node(state, ROOT_ID)).len == 0;
-}
-
 int zk_open(struct replica *replica, const struct replica_zookeeper *options, char *text, size_t text_len)
 {
     if (!options->address && !options->tls_address)
         return ERR_OK;
-    if (options->policy && options->policy->keeps_way_back) {
-        replica->zookeeper.features = ZOOKEEPER_WAY_BACK;
-        if (awaits_switch(replica->state)) {
-            report(REPORT_INFO,
-                   "--zookeeper-way-back: the ZooKeeper ports stay closed until pactctl from-zookeeper has run");
-            return ERR_OK;
-        }
-    }
     struct zk *zk = mem_new(sizeof *zk);
     zk->replica = replica;
     zk->timeout_min_ms = options->timeout_min_ms ? options->timeout_min_ms : DEFAULT_CLIENT_TIMEOUT_MIN_MS;
     zk->timeout_max_ms = options->timeout_max_ms ? options->timeout_max_ms : LIMIT_SESSION_TIMEOUT_MAX_MS;
     replica->changes.for_clients = true;
-    zk->as = options->as;
+    zk->options = *options;
     zk->state_may_jump = true;
     zk->host = (struct zk_host){.arg = zk,
                                 .config = zk->config,
@@ -389,13 +353,9 @@ int zk_open(struct replica *replica, const struct replica_zookeeper *options, ch
                                 .wake = on_wake};
     if (options->policy)
         zk->host.policy = *options->policy;
-    replica->zookeeper.features |= ZOOKEEPER_PORT | (zk->host.policy.sasl ? ZOOKEEPER_SASL : 0u);
-    if (options->tls_address && port_tls_checks_clients(options->tls))
-        replica->zookeeper.features |= ZOOKEEPER_X509;
     replica->zookeeper.server = zk;
     zk->port = zk_port_new(&replica->loop, &zk->host);
-    const int code = listen_for_clients(zk, options->address, NULL, text, text_len);
-    return code == ERR_OK ? listen_for_clients(zk, options->tls_address, options->tls, text, text_len) : code;
+    return zk_listen(zk, text, text_len);
 }
 
 void zk_drain(struct replica *replica)

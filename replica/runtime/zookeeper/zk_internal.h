@@ -1,7 +1,8 @@
-/* zk_internal.h - shared by zk.c, zk_principal.c, zk_session.c and zk_status.c. */
+/* zk_internal.h - shared by zk.c, zk_listen.c, zk_principal.c, zk_session.c and zk_status.c. */
 #ifndef PACT_REPLICA_ZK_INTERNAL_H
 #define PACT_REPLICA_ZK_INTERNAL_H
 
+#include "replica/runtime/loop/options.h"
 #include "replica/runtime/zookeeper/zk.h"
 #include "replica/zk/port/port.h"
 
@@ -73,8 +74,17 @@ struct zk {
     bool state_may_jump; /* The state may have been replaced since then. */
     uint64_t drained_ms; /* when a stop waits for the clients no longer; 0 before zk_drain */
     char config[2 * LIMIT_ENSEMBLE_BYTES];
-    const char *as; /* see replica_zookeeper.as */
+    struct replica_zookeeper options; /* Its pointers are borrowed. */
 };
+
+/* --- zk_listen.c --- */
+
+/* Opens the ports, unless the replica awaits a switch from ZooKeeper. Returns ERR_OK, or an error with a message in
+ * `text`. */
+int zk_listen(struct zk *zk, char *text, size_t text_len);
+/* Opens the ports that zk_listen has left closed, once the replica has received a tree from ZooKeeper. A failure ends
+ * the replica. */
+void zk_listen_after_switch(struct zk *zk);
 
 /* --- zk_session.c --- */
 

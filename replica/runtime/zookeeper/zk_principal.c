@@ -48,8 +48,9 @@ static struct bytes common_name(struct bytes subject)
 bool zk_principal(const struct zk *zk, const struct zk_link *link, uint64_t *principal)
 {
     *principal = PRINCIPAL_MOUNT;
-    return !zk->as || principal_named(zk->replica->state, common_name(zk_client_subject(link->client)), principal) ||
-           principal_named(zk->replica->state, (struct bytes){zk->as, strlen(zk->as)}, principal);
+    return !zk->options.as ||
+           principal_named(zk->replica->state, common_name(zk_client_subject(link->client)), principal) ||
+           principal_named(zk->replica->state, (struct bytes){zk->options.as, strlen(zk->options.as)}, principal);
 }
 
 bool zk_principal_authenticated(void *arg, struct zk_client *client, struct bytes name, uint64_t *principal)
@@ -59,7 +60,7 @@ bool zk_principal_authenticated(void *arg, struct zk_client *client, struct byte
     const struct zk_queue *queue = zk_client_queue(client);
     const struct state *state = zk->replica->state;
     uint64_t named = 0;
-    const bool is_named = zk->as && principal_named(state, name, &named);
+    const bool is_named = zk->options.as && principal_named(state, name, &named);
     if (link->needs_sasl && (!is_named || named != link->principal)) {
         refusal_log(queue, "SASL authentication failed: the session belongs to another principal");
         return false;
@@ -97,7 +98,7 @@ void zk_principal_unseat(struct zk *zk, struct zk_link *link)
 bool zk_principal_seat(struct zk *zk, struct zk_link *link)
 {
     struct zk_seats *seats;
-    if (!zk->as)
+    if (!zk->options.as)
         return true;
     zk_principal_unseat(zk, link);
     HASH_FIND(hh, zk->seats, &link->principal, sizeof link->principal, seats);

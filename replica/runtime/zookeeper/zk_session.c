@@ -146,7 +146,7 @@ static bool claim_session(struct zk *zk, struct zk_link *link)
         return true;
     link->needs_sasl = info.principal != link->principal;
     link->principal = info.principal;
-    return !link->needs_sasl || (zk->as && zk->host.policy.sasl);
+    return !link->needs_sasl || (zk->options.as && zk->host.policy.sasl);
 }
 
 /*
@@ -172,7 +172,7 @@ static void open_root(struct zk *zk)
 
 static uint32_t version_for_clients(const struct zk *zk)
 {
-    return zk->as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
+    return zk->options.as ? STATE_VERSION_CLIENT_PRINCIPALS : STATE_VERSION_CLIENTS;
 }
 
 /* Finds the client's principal and counts the connection for it. Returns false after dismissing the client. */

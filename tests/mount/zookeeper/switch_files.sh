@@ -101,6 +101,7 @@ check "-n prints the settings" diff - <(sed -n 's/^    //p' "$WORK/out") <<END
 zookeeper = 127.0.0.1:$port
 zookeeper-plain = yes
 zookeeper-way-back = yes
+zookeeper-await-switch = yes
 zookeeper-timeouts = 1000-60000
 zookeeper-max-write = 2097152
 zookeeper-tls = 0.0.0.0:$tls_port

@@ -20,7 +20,7 @@ check "the printed settings pass" accepts ''
 check "so do other spellings and limits" accepts 's/= yes/= true/; s/host,realm/realm, host/; s/60000$/90000/'
 check "authentication that is switched off" names 'lacks zookeeper-require-auth = yes' 's/auth = yes/auth = no/'
 check "other names of principals" names 'lacks zookeeper-sasl-remove = host,realm' 's/host,realm/realm/'
-for script in 's/back = yes/back = no/' /way-back/d; do
+for script in '/back\|await/s/yes/no/' '/back\|await/d'; do
     check "no way back: $script" names "could serve an empty tree on ZooKeeper's port" "$script"
 done
 for address in "$port" "127.0.0.1:$port"; do
