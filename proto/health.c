@@ -4,6 +4,10 @@
 static const char *find_failure(const struct message_member *member)
 {
     static const char *const idle_roles[] = {"unreachable", "full", "looking", "synchronising", "learner"};
+    if (bytes_are(member->role, ROLE_CONVERTED))
+        return ROLE_CONVERTED;
+    if (bytes_are(member->role, ROLE_UNCONVERTED))
+        return ROLE_UNCONVERTED;
     if (!member->reachable)
         return "unreachable";
     if (bytes_are(member->role, "leader") || bytes_are(member->role, "follower") || bytes_are(member->role, "observer"))

@@ -174,6 +174,10 @@ enum member_slow {
     MEMBER_SLOW_LINKS = MEMBER_SLOW_LINK | MEMBER_RESIGNED,
 };
 
+/* The roles of a member during a switch from ZooKeeper. Only a converted replica reports the second one. */
+#define ROLE_CONVERTED   "converted"
+#define ROLE_UNCONVERTED "unconverted"
+
 struct message_member {
     uint32_t id;
     struct bytes role; /* "leader", "follower", "unreachable" … */

@@ -4,10 +4,48 @@
 
 #include "proto/health.h"
 
+bool member_is_converted(const struct message_member *member)
+{
+    return bytes_are(member->role, ROLE_CONVERTED);
+}
+
+size_t status_count_converted(const struct message_status *status)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < status->member_count; i++)
+        count += member_is_converted(&status->members[i]);
+    return count;
+}
+
+bool status_is_switching(const struct message_status *status)
+{
+    return (status->zookeeper & ZOOKEEPER_AWAITS_SWITCH) != 0 || status_count_converted(status) > 0;
+}
+
+static void print_ids(FILE *to, const struct message_status *status, bool converted)
+{
+    for (size_t i = 0; i < status->member_count; i++)
+        if (member_is_converted(&status->members[i]) == converted)
+            fprintf(to, " %" PRIu32, status->members[i].id);
+}
+
+void status_print_switch(FILE *to, const struct message_status *status)
+{
+    const size_t count = status_count_converted(status);
+    if (count == status->member_count) {
+        fputs("all members are converted", to);
+        return;
+    }
+    fputs(count == 0 ? "no member is converted" : "converted members:", to);
+    print_ids(to, status, true);
+    fputs("; the switch waits for:", to);
+    print_ids(to, status, false);
+}
+
 void no_quorum_text(const struct message_status *status, char *to, size_t cap)
 {
     size_t voters = 0, reached = 0;
-    bool full = false, votes = false;
+    bool full = false, converted = false, votes = false;
     for (size_t i = 0; i < status->member_count; i++) {
         const struct message_member *member = &status->members[i];
         voters += !member->without_vote;
@@ -15,6 +53,7 @@ void no_quorum_text(const struct message_status *status, char *to, size_t cap)
         if (member->id != status->replica)
             continue;
         full = bytes_are(member->role, "full");
+        converted = member_is_converted(member);
         votes = !member->without_vote;
     }
     const char *members = voters < status->member_count ? "voting members" : "members";
@@ -23,6 +62,8 @@ void no_quorum_text(const struct message_status *status, char *to, size_t cap)
     cap -= (size_t)len;
     if (full)
         snprintf(to, cap, "has no space on its disk");
+    else if (converted)
+        snprintf(to, cap, "waits for the switch from ZooKeeper");
     else if (reached <= voters / 2)
         snprintf(to, cap, "reaches %zu of %zu %s, %sand %zu are needed", reached, voters, members,
                  votes ? "itself included, " : "", voters / 2 + 1);
@@ -43,7 +84,8 @@ static void print_member(FILE *to, const struct message_member *member, bool sel
         snprintf(zxid, sizeof zxid, "0x%" PRIx64, member->zxid);
     if (member->lag >= 0)
         snprintf(lag, sizeof lag, "%" PRId64, member->lag);
-    bool told = !bytes_are(member->role, "unreachable");
+    bool told = !bytes_are(member->role, "unreachable") && !bytes_are(member->role, ROLE_UNCONVERTED) &&
+                !member_is_converted(member);
     fprintf(to, "%3" PRIu32 "%c %-14.*s %-18s %8s  %.*s%s\n", member->id, self ? '*' : ' ', (int)member->role.len,
             (const char *)member->role.at, zxid, lag, (int)member->address.len, (const char *)member->address.at,
             told && !member->reachable ? "  (not reached from here)" : "");

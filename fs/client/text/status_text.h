@@ -15,4 +15,14 @@ void status_print_tolerance(FILE *to, const struct message_status *status);
 /* Prints the table of the status's members. */
 void status_print_members(FILE *to, const struct message_status *status);
 
+/* --- a switch from ZooKeeper --- */
+
+/* Returns whether the member runs with ZooKeeper's data, and waits for the others. */
+bool member_is_converted(const struct message_member *member);
+size_t status_count_converted(const struct message_status *status);
+/* Returns whether a member is converted, or the replica keeps its ports closed for a switch. */
+bool status_is_switching(const struct message_status *status);
+/* Names the converted members and the others, without a newline. */
+void status_print_switch(FILE *to, const struct message_status *status);
+
 #endif

@@ -11,14 +11,14 @@
 static json_t *member_json(const struct message_member *member)
 {
     json_t *lag = member->lag < 0 ? json_null() : json_integer(member->lag);
-    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b,s:I,s:b}", "id", (json_int_t)member->id, "role",
+    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b,s:I,s:b,s:b}", "id", (json_int_t)member->id, "role",
                      json_text(member->role.at, member->role.len), "address",
                      json_text(member->address.at, member->address.len), "zxid", (json_int_t)member->zxid, "lag", lag,
                      "reachable", member->reachable, "state_version_max", (json_int_t)member->state_version_max,
                      "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote,
                      "slow_disk", (member->slow & MEMBER_SLOW_DISK) != 0, "slow_link",
                      (member->slow & MEMBER_SLOW_LINKS) != 0, "delay_ms", (json_int_t)member->delay_ms, "stalled",
-                     (member->slow & MEMBER_STALLED) != 0);
+                     (member->slow & MEMBER_STALLED) != 0, "converted", member_is_converted(member));
 }
 
 static void print_json(const struct message_status *status)
@@ -26,20 +26,23 @@ static void print_json(const struct message_status *status)
     char cluster[2 * CLUSTER_ID_BYTES + 1], digest[17];
     sodium_bin2hex(cluster, sizeof cluster, status->cluster, CLUSTER_ID_BYTES);
     snprintf(digest, sizeof digest, "%016llx", (unsigned long long)status->digest);
-    json_t *members = json_array();
-    for (size_t i = 0; i < status->member_count; i++)
+    json_t *members = json_array(), *awaited = json_array();
+    for (size_t i = 0; i < status->member_count; i++) {
         json_array_append_new(members, member_json(&status->members[i]));
-    json_print(json_pack("{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b,s:I,s:b}", "leader",
-                         (json_int_t)status->leader, "epoch", (json_int_t)status->epoch, "members", members, "replica",
-                         (json_int_t)status->replica, "cluster", cluster, "zxid", (json_int_t)status->zxid, "digest",
-                         digest, "znodes", (json_int_t)status->nodes, "data_bytes", (json_int_t)status->data_bytes,
-                         "sessions", (json_int_t)status->sessions, "mounts", (json_int_t)status->mounts, "log_bytes",
-                         (json_int_t)status->log_bytes, "snapshot_zxid", (json_int_t)status->snapshot_zxid,
-                         "state_version", (json_int_t)status->state_version, "uptime_ms", (json_int_t)status->uptime_ms,
-                         "version", json_text(status->version.at, status->version.len), "notice",
-                         json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0,
-                         "failure_tolerance", (json_int_t)status_failure_tolerance(status), "zookeeper_way_back",
-                         (status->zookeeper & ZOOKEEPER_WAY_BACK) != 0));
+        if (status_is_switching(status) && !member_is_converted(&status->members[i]))
+            json_array_append_new(awaited, json_integer(status->members[i].id));
+    }
+    json_print(json_pack(
+        "{s:I,s:I,s:o,s:I,s:s,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:b,s:I,s:b,s:o}", "leader",
+        (json_int_t)status->leader, "epoch", (json_int_t)status->epoch, "members", members, "replica",
+        (json_int_t)status->replica, "cluster", cluster, "zxid", (json_int_t)status->zxid, "digest", digest, "znodes",
+        (json_int_t)status->nodes, "data_bytes", (json_int_t)status->data_bytes, "sessions",
+        (json_int_t)status->sessions, "mounts", (json_int_t)status->mounts, "log_bytes", (json_int_t)status->log_bytes,
+        "snapshot_zxid", (json_int_t)status->snapshot_zxid, "state_version", (json_int_t)status->state_version,
+        "uptime_ms", (json_int_t)status->uptime_ms, "version", json_text(status->version.at, status->version.len),
+        "notice", json_text(status->notice.at, status->notice.len), "quorum", status->leader != 0, "failure_tolerance",
+        (json_int_t)status_failure_tolerance(status), "zookeeper_way_back",
+        (status->zookeeper & ZOOKEEPER_WAY_BACK) != 0, "switch_waits_for", awaited));
 }
 
 static void print_delays(const struct message_status *status)
@@ -48,6 +51,15 @@ static void print_delays(const struct message_status *status)
     for (size_t i = 0; i < status->member_count; i++)
         printf("%s %u ms at %u", i > 0 ? "," : "", status->members[i].delay_ms, status->members[i].id);
     putchar('\n');
+}
+
+static void print_switch(const struct message_status *status)
+{
+    fputs("switch    from ZooKeeper; ", stdout);
+    status_print_switch(stdout, status);
+    putchar('\n');
+    if (status->leader != 0)
+        puts("          The figures below describe the tree that the switch replaces.");
 }
 
 static void print_text(const struct message_status *status)
@@ -59,6 +71,8 @@ static void print_text(const struct message_status *status)
         no_quorum_text(status, text, sizeof text);
         printf("NO QUORUM: %s\n", text);
     }
+    if (status_is_switching(status))
+        print_switch(status);
     printf("cluster   %s\n", cluster);
     if (status->leader != 0)
         printf("leader    %u, epoch %u\n", status->leader, status->epoch);

@@ -9,6 +9,7 @@
 #include "replica/runtime/loop/attachment.h"
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/state/tree_limit.h"
+#include "replica/state/zk_origin.h"
 
 enum { REPORT_LASTS_MS = 5 * TICK_MS }; /* A member without a leader reports at each tick. */
 
@@ -32,12 +33,36 @@ static struct bytes role_in_step(const struct replica *replica, uint32_t id, boo
     return bytes_of_text(listed && listed->vote == MEMBER_OBSERVES ? "observer" : "learner");
 }
 
+/* Returns whether this replica has ZooKeeper's data, and knows of no ensemble that has begun with such data. */
+static bool waits_for_switch(const struct replica *replica)
+{
+    for (size_t i = 0; i < replica->ensemble.member_count; i++) {
+        const struct member *member = replica->ensemble.members[i];
+        if (member->greeted && member->said.switched.origin_zxid != 0 && !member->said.switched.is_pending)
+            return false;
+    }
+    return !replica->serving && state_is_pending(replica->state);
+}
+
+/* Returns a member's role during a switch from ZooKeeper, or NULL. The two sides of a switch refuse each other's
+ * greetings, but their link stays up. A greeting is not renewed when the new ensemble begins. */
+static const char *role_in_switch(const struct replica *replica, const struct member *member)
+{
+    const bool is_refused = member->up && !member->greeted && member->refused == ERR_OTHER_CLUSTER;
+    if (!is_refused && !member->greeted)
+        return NULL;
+    if (waits_for_switch(replica))
+        return member->said.switched.is_pending ? ROLE_CONVERTED : ROLE_UNCONVERTED;
+    const bool is_before_switch = is_refused || state_zk_origin(replica->state)->zxid == 0;
+    return is_before_switch && member->said.switched.is_pending ? ROLE_CONVERTED : NULL;
+}
+
 static struct bytes own_role(const struct replica *replica)
 {
     if (replica->full)
         return bytes_of_text("full");
     if (!replica->serving)
-        return bytes_of_text("looking");
+        return bytes_of_text(waits_for_switch(replica) ? ROLE_CONVERTED : "looking");
     if (zab_role(replica->ensemble.zab) == ZAB_LEADING)
         return bytes_of_text("leader");
     return role_in_step(replica, replica->id, zab_listed(replica->ensemble.zab) && zab_voter(replica->ensemble.zab));
@@ -136,6 +161,12 @@ static void fill_member(const struct replica *replica, const struct member *memb
         repeat(replica, member, to);
     else
         quote(replica, member, to);
+    const char *switch_role = role_in_switch(replica, member);
+    if (switch_role == NULL)
+        return;
+    to->role = bytes_of_text(switch_role);
+    if (member->said.switched.is_pending)
+        to->zxid = member->said.last_zxid;
 }
 
 /* A replica without a leader may not know what is committed. What counts for a recovery is the end of its log. */

@@ -19,6 +19,7 @@ new_hosts 9 8 2
 switch_hosts from 3
 start_members 1 2
 check "a stale member does not begin with two empty ones" eventually waits_with 3 'waits for these members: 1 2.'
+check "the empty ones show it as converted" eventually waits_with 1 '"switch_waits_for":[1,2]'
 check "its log names them" eventually grep -q 'waits for these members: 1 2' "$WORK/replica-3.log"
 check "a running replica is not converted" prints 1 'stop pactd first' convert from 2
 switch_hosts from 2

@@ -38,11 +38,17 @@ for h in 1 2 3; do
 done
 stop 2 && start 2
 check "a prepared replica leaves the port to ZooKeeper" not ask_host 2 ruok
+check "and says so" eventually prints 0 'no member is converted; the switch waits for: 1 2 3' at 2 status
 eventually have_voters 1 2 3
 
 echo "# a rehearsal and its abort"
 go_there 3
 check "the others serve on" eventually on 1 health
+for h in 1 2 3; do
+    check "status at host $h says where the switch stands" eventually prints 0 'converted members: 3; the switch waits for: 1 2' at $h status
+    check "and calls nobody unreachable" not grep -E 'unreachable|not reached' <(at $h status)
+    check "also in JSON" test "$(at $h -j status | jq -c '[.switch_waits_for, [.members[].converted]]')" == '[[1,2],[false,false,true]]'
+done
 stop 3
 check "the other command aborts" prints 0 aborted convert to 3
 start 3
@@ -59,6 +65,7 @@ check "so does one with a granted key" eventually shows 4.mnt/app/config old
 check "which may write in its directory" eventually writes 4.mnt/app/config new
 check "and nowhere else" not on 4 set /other 2
 check "a host that was revoked after the rehearsal stays out" not on 6 get /other
+check "status no longer shows a switch" not grep -E '^switch|converted' <(for h in 1 2 3; do at $h status; done)
 check "status names the way back" prints 0 'zookeeper-way-back is on' on 1 status
 
 begin moved
