@@ -154,20 +154,22 @@ const struct command commands[] = {
      "--force  replace a cluster that still has its data; all writes since the backup are given up\n"
      "--again  do so even if that cluster was restored from the same backup",
      GROUP_TREES, "pact.backup"},
-    {"from-zookeeper", command_from_zookeeper, "nf", "[-n] [-f] [--anew] [--unit UNIT] ZOO.CFG [DATA]",
+    {"from-zookeeper", command_from_zookeeper, "nf", "[-n] [-f] [--accept NAME] [--anew] [--unit UNIT] ZOO.CFG [DATA]",
      "Switch this host from ZooKeeper to pactd, with all znodes and sessions.\n"
      "Run the command on each member. DATA is the replica's data directory.\n"
-     "-n           change nothing; list the obstacles and pactd's settings, while ZooKeeper runs\n"
-     "-f           go on in spite of the refusals that name this option\n"
-     "--anew       convert even if ZooKeeper has not served here since to-zookeeper\n"
-     "--unit UNIT  stop and disable this systemd unit of ZooKeeper",
+     "-n             change nothing; list the obstacles and pactd's settings, while ZooKeeper runs\n"
+     "-f             go on in spite of all refusals that name this option\n"
+     "--accept NAME  go on in spite of the refusal with this name; commas separate names\n"
+     "--anew         convert even if ZooKeeper has not served here since to-zookeeper\n"
+     "--unit UNIT    stop and disable this systemd unit of ZooKeeper",
      GROUP_ZOOKEEPER, "-n /etc/zookeeper/conf/zoo.cfg"},
-    {"to-zookeeper", command_to_zookeeper, "nf", "[-n] [-f] [--unit UNIT] ZOO.CFG [DATA]",
+    {"to-zookeeper", command_to_zookeeper, "nf", "[-n] [-f] [--accept NAME] [--unit UNIT] ZOO.CFG [DATA]",
      "Switch this host back to ZooKeeper, or abort from-zookeeper.\n"
      "Run the command on each member. DATA is the replica's data directory.\n"
-     "-n           change nothing; list the obstacles and losses, while pactd runs\n"
-     "-f           go on in spite of the refusals that name this option\n"
-     "--unit UNIT  enable and start this systemd unit of ZooKeeper",
+     "-n             change nothing; list the obstacles and losses, while pactd runs\n"
+     "-f             go on in spite of all refusals that name this option\n"
+     "--accept NAME  go on in spite of the refusal with this name\n"
+     "--unit UNIT    enable and start this systemd unit of ZooKeeper",
      GROUP_ZOOKEEPER, "-n /etc/zookeeper/conf/zoo.cfg"},
     {"watch", command_watch, "r", "[-r] [--settle MIN[:MAX]] [PATH] [-- COMMAND…]",
      "Print a line, or run COMMAND, for each change to PATH or its children.\n"

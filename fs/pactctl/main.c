@@ -62,6 +62,7 @@ static const struct option options[] = {
     {"show-private", no_argument, NULL, OF_COMMANDS},
     {"if-plan", required_argument, NULL, OF_COMMANDS},
     {"anew", no_argument, NULL, OF_COMMANDS},
+    {"accept", required_argument, NULL, OF_COMMANDS},
     {"unit", required_argument, NULL, OF_COMMANDS},
     {"settle", required_argument, NULL, OF_COMMANDS},
     {"metrics", required_argument, NULL, OF_COMMANDS},

@@ -27,6 +27,7 @@ static const struct {
     {NULL, "-a", "a file with the credentials for ZooKeeper"},
     {NULL, "-s", "HOST:CLIENTPORT[,…] or embedded:DIR"},
     {NULL, "-k", "a key file"},
+    {NULL, "--accept", "names of refusals, with commas"},
     {NULL, "--address", "HOST or HOST:PEERPORT:CLIENTPORT"},
     {NULL, "--after", "the file replica.key"},
     {NULL, "--as", "UID:GID as numbers"},

@@ -34,12 +34,13 @@ static void check_former(struct switch_run *run, const struct stored *former)
                      "%s has znodes of its own, which a switch never replaces; only granted directories may exist",
                      run->data_path);
     if (!is_empty && state_version(former->state) < STATE_VERSION_ZK_ORIGIN)
-        findings_add(&run->findings, DOUBT,
-                     "the cluster is at state version %" PRIu32 ", but a switch needs %d: upgrade all members first",
-                     state_version(former->state), STATE_VERSION_ZK_ORIGIN);
+        findings_add_named(&run->findings, DOUBT, "state-version",
+                           "the cluster is at state version %" PRIu32
+                           ", but a switch needs %d: upgrade all members first",
+                           state_version(former->state), STATE_VERSION_ZK_ORIGIN);
     if (is_empty && run->host != NULL && run->host->replica.is_from_setup)
-        findings_add(&run->findings, DOUBT, "%s lacks the keys of the cluster: start pactd, and let it catch up first",
-                     run->data_path);
+        findings_add_named(&run->findings, DOUBT, "missing-keys",
+                           "%s lacks the keys of the cluster: start pactd, and let it catch up first", run->data_path);
     quorums_check_way_there(run, former);
 }
 
@@ -106,8 +107,9 @@ static int convert_tree(struct switch_run *run, struct zoo_source *source, struc
     const int code = write_store(run, cursor, (uint32_t)number_max(source->epochs.accepted, heritage->former_epoch));
     new_tree_end(&tree, cursor);
     if (heritage->tree_limit_bytes != 0 && tree.tree_bytes > heritage->tree_limit_bytes)
-        findings_add(&run->findings, DOUBT, "the tree takes %s, so it could not grow under the cluster's limit of %s",
-                     size_text(tree.tree_bytes, size), size_text(heritage->tree_limit_bytes, limit));
+        findings_add_named(&run->findings, DOUBT, "tree-limit",
+                           "the tree takes %s, so it could not grow under the cluster's limit of %s",
+                           size_text(tree.tree_bytes, size), size_text(heritage->tree_limit_bytes, limit));
     return code == EXIT_DONE ? findings_code(&run->findings) : code;
 }
 

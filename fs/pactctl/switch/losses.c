@@ -34,8 +34,9 @@ static void find_in_znode(void *arg, const struct zk_visit *visit)
     counts->modes += node_acl(visit->node).len == 0;
     counts->settings += has_own_attributes(visit->node) || node_policy(visit->node).len > 0;
     if (stat->size > counts->max_buffer)
-        findings_add(findings, DOUBT, "%s: ZooKeeper and its clients need a jute.maxbuffer above %" PRIu64, visit->path,
-                     stat->size);
+        findings_add_named(findings, DOUBT, "jute.maxbuffer",
+                           "%s: ZooKeeper and its clients need a jute.maxbuffer above %" PRIu64, visit->path,
+                           stat->size);
     if (strcmp(visit->path, ZK_QUOTAS "/" ZK_QUOTA_LIMITS) == 0)
         findings_add(findings, REFUSAL, "%s: ZooKeeper cannot start with a quota for the root; remove this znode",
                      visit->path);
@@ -81,8 +82,8 @@ void losses_find(struct switch_run *run, const struct state *state)
     find_in_sessions(run, state);
     zk_walk(state, find_in_znode, &counts);
     if (counts.ttls > 0 && !zoo_cfg_is_on(&run->cfg, "extendedTypesEnabled"))
-        findings_add(&run->findings, DOUBT, "znodes have TTLs, for which %s needs extendedTypesEnabled=true",
-                     run->cfg.path);
+        findings_add_named(&run->findings, DOUBT, "extendedTypesEnabled",
+                           "znodes have TTLs, for which %s needs extendedTypesEnabled=true", run->cfg.path);
     warn_of_count(run, counts.modes, "znodes whose modes become ACLs");
     warn_of_count(run, counts.settings, "znodes that lose their extended attributes or policies");
     warn_of_count(run, state_nodes(state) - run->figures.znodes,

@@ -104,11 +104,11 @@ void quorums_check_way_back(struct switch_run *run, const struct stored *stored)
     const bool votes =
         self != NULL && self->vote == MEMBER_VOTES && (stored->epochs.voter || stored->notes.roll_called);
     if (stored->notes.superseded || (cfg->self->votes && !votes))
-        findings_add(&run->findings, DOUBT, "%s is not the data of a voting member, and may lack acknowledged writes",
-                     run->data_path);
-    else if (cfg->has_custom_quorums)
-        findings_add(&run->findings, DOUBT, "%s has groups or an oracle, so ZooKeeper could begin while pactd serves",
-                     cfg->path);
+        findings_add_named(&run->findings, DOUBT, "no-vote",
+                           "%s is not the data of a voting member, and may lack acknowledged writes", run->data_path);
+    if (cfg->has_custom_quorums)
+        findings_add_named(&run->findings, DOUBT, "custom-quorums",
+                           "%s has groups or an oracle, so ZooKeeper could begin while pactd serves", cfg->path);
     else if (!majorities_meet(cfg->voter_count, voters, number_min(cfg->voter_count, voters)))
         findings_add(
             &run->findings, REFUSAL,
@@ -116,12 +116,14 @@ void quorums_check_way_back(struct switch_run *run, const struct stored *stored)
             cfg->path, cfg->voter_count, voters);
     else if (has_changed &&
              !majorities_meet(cfg->voter_count, voters, count_common_hosts(cfg, &members, stored->ids.id)))
-        findings_add(&run->findings, DOUBT,
-                     "the voters in %s are not at the addresses of pactd's voters, so both systems could serve at once",
-                     cfg->path);
+        findings_add_named(
+            &run->findings, DOUBT, "other-voters",
+            "the voters in %s are not at the addresses of pactd's voters, so both systems could serve at once",
+            cfg->path);
     else if (!has_changed && !stored->notes.founders_voted && cfg->server_count > number_max(cfg->voter_count, voters))
-        findings_add(&run->findings, DOUBT,
-                     "a member may be one of the observers in %s, so both systems could serve at once; give both the "
-                     "same voters",
-                     cfg->path);
+        findings_add_named(
+            &run->findings, DOUBT, "observer-member",
+            "a member may be one of the observers in %s, so both systems could serve at once; give both the "
+            "same voters",
+            cfg->path);
 }

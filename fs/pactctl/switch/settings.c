@@ -30,7 +30,7 @@ static enum finding kind_of_lack(const struct switch_run *run, enum finding kind
 static void report_lack(struct switch_run *run, enum finding kind, const char *name, const char *value)
 {
     if (run->host != NULL)
-        findings_add(&run->findings, kind_of_lack(run, kind), "pactd.conf lacks %s = %s", name, value);
+        findings_add_named(&run->findings, kind_of_lack(run, kind), name, "pactd.conf lacks %s = %s", name, value);
 }
 
 /* The operator may choose other files and limits than the proposed ones, but no other flags or names of principals. */
@@ -95,9 +95,9 @@ static void propose_way_back(struct switch_run *run)
     propose_setting(run, WARNING, name, "yes");
     if (run->host != NULL && !has_setting(run, name, "yes") && !has_setting(run, way_back, "yes") &&
         !switch_is_given_back(run))
-        findings_add(&run->findings, kind_of_lack(run, DOUBT),
-                     "without %s, pactd could serve an empty tree on ZooKeeper's port after an abort or a reboot",
-                     name);
+        findings_add_named(&run->findings, kind_of_lack(run, DOUBT), name,
+                           "without %s, pactd could serve an empty tree on ZooKeeper's port after an abort or a reboot",
+                           name);
 }
 
 static void translate_limits(struct switch_run *run)
@@ -199,7 +199,8 @@ static void report_unsupported(struct switch_run *run)
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
         const char *value = zoo_cfg_text(&run->cfg, table[i].name, table[i].harmless);
         if (strcasecmp(value, table[i].harmless) != 0)
-            findings_add(&run->findings, table[i].kind, "%s=%s: %s", table[i].name, value, table[i].effect);
+            findings_add_named(&run->findings, table[i].kind, table[i].name, "%s=%s: %s", table[i].name, value,
+                               table[i].effect);
     }
 }
 
@@ -220,7 +221,8 @@ void settings_translate(struct switch_run *run)
     if (zoo_cfg_text(cfg, "DigestAuthenticationProvider.superDigest", NULL) != NULL)
         propose_setting(run, WARNING, "zookeeper-super", SOME_FILE);
     if (cfg->has_unsaved_quotas)
-        findings_add(&run->findings, DOUBT, "add enforceQuota=true to %s, or the hard quotas are dropped", cfg->path);
+        findings_add_named(&run->findings, DOUBT, "enforceQuota",
+                           "add enforceQuota=true to %s, or the hard quotas are dropped", cfg->path);
     report_unsupported(run);
 }
 

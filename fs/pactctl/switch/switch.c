@@ -7,17 +7,21 @@
 
 static int read_switch_arguments(struct switch_run *run, int count, char **words)
 {
-    static const struct option options[] = {
-        {"anew", no_argument, NULL, 'a'}, {"unit", required_argument, NULL, 'u'}, {0}};
+    static const struct option options[] = {{"anew", no_argument, NULL, 'a'},
+                                            {"unit", required_argument, NULL, 'u'},
+                                            {"accept", required_argument, NULL, 'c'},
+                                            {0}};
     const struct option *accepted = strcmp(words[0], "from-zookeeper") == 0 ? options : options + 1;
     for (int c; (c = option_next(count, words, "+nf", accepted)) != -1;) {
-        if (c == '?' || (c == 'u' && (*optarg == '\0' || *optarg == '-')))
+        if (c == '?' || ((c == 'u' || c == 'c') && (*optarg == '\0' || *optarg == '-')))
             return usage_if(option_refusal(words[0]));
         run->is_trial |= c == 'n';
         run->is_anew |= c == 'a';
         run->findings.is_forced |= c == 'f';
         if (c == 'u')
             run->zookeeper_unit = optarg;
+        if (c == 'c')
+            findings_accept(&run->findings, optarg);
     }
     if (count - optind < 1 || count - optind > 2 || *words[count - 1] == '\0')
         return usage("%s takes ZooKeeper's zoo.cfg, and the replica's data directory unless pactd.conf names it",
@@ -83,8 +87,8 @@ static int check_pairing(struct switch_run *run)
 {
     const struct switch_journal *journal = &run->journal;
     if (journal->phase != SWITCH_NONE && !are_one_directory(journal->directory, run->zoo_dirs[0].path))
-        findings_add(&run->findings, DOUBT, "%s was converted from %s, but %s names %s", run->data_path,
-                     journal->directory, run->cfg.path, run->zoo_dirs[0].path);
+        findings_add_named(&run->findings, DOUBT, "other-directory", "%s was converted from %s, but %s names %s",
+                           run->data_path, journal->directory, run->cfg.path, run->zoo_dirs[0].path);
     return findings_code(&run->findings);
 }
 
@@ -125,6 +129,7 @@ int switch_close(struct switch_run *run, int code)
     local_dir_close(&run->zoo_lock);
     zoo_cfg_free(&run->cfg);
     json_decref(run->settings);
+    findings_free(&run->findings);
     if (run->host != NULL)
         host_close(run->host, code);
     free(run->host);

@@ -93,8 +93,8 @@ static int abort_way_there(struct switch_run *run)
 
 static int return_without_data(struct switch_run *run)
 {
-    findings_add(
-        &run->findings, DOUBT,
+    findings_add_named(
+        &run->findings, DOUBT, "old-files",
         "%s has no data from ZooKeeper. ZooKeeper's old files can be put back, but they lack all writes to pactd",
         run->data_path);
     if (findings_code(&run->findings) != EXIT_DONE || (!run->is_trial && phases_forget(run) != EXIT_DONE))
@@ -122,7 +122,8 @@ static int leave_with(struct switch_run *run, const struct stored *stored)
     if (state_zk_origin(stored->state)->zxid == 0 && !tree_has_own_data(stored->state))
         return return_without_data(run);
     if (state_zk_origin(stored->state)->zxid == 0 && switch_position(run) == AT_PACTD)
-        findings_add(&run->findings, DOUBT, "the tree in %s has not come from ZooKeeper", run->data_path);
+        findings_add_named(&run->findings, DOUBT, "foreign-tree", "the tree in %s has not come from ZooKeeper",
+                           run->data_path);
     const int code = check_way_back(run, stored);
     return code != EXIT_DONE || run->is_trial ? code : give_to_zookeeper(run, stored);
 }

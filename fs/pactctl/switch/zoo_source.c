@@ -57,16 +57,19 @@ static void check_completeness(struct switch_run *run, const struct zoo_source *
                      switch_log_dir(run)->path);
     else if (source->files.lacks_logs && !is_from_way_back(source, given_zxid) &&
              ((uint32_t)zxid != 0 || zxid >> 32 < source->epochs.current))
-        findings_add(&run->findings, DOUBT, "%s has no log, so all changes after zxid 0x%" PRIx64 " would be missing",
-                     switch_log_dir(run)->path, zxid);
+        findings_add_named(&run->findings, DOUBT, "missing-log",
+                           "%s has no log, so all changes after zxid 0x%" PRIx64 " would be missing",
+                           switch_log_dir(run)->path, zxid);
     else if (!source->files.lacks_logs && source->files.warning != NULL)
-        findings_add(&run->findings, DOUBT, "%s: %s", switch_log_dir(run)->path, source->files.warning);
+        findings_add_named(&run->findings, DOUBT, "damaged-log", "%s: %s", switch_log_dir(run)->path,
+                           source->files.warning);
     else if (source->tree.has_cut_log)
-        findings_add(&run->findings, DOUBT, "%s: the last log is cut off after zxid 0x%" PRIx64,
-                     switch_log_dir(run)->path, zxid);
+        findings_add_named(&run->findings, DOUBT, "cut-log", "%s: the last log is cut off after zxid 0x%" PRIx64,
+                           switch_log_dir(run)->path, zxid);
     if (zxid < given_zxid && source->epochs.current <= given_zxid >> 32)
-        findings_add(&run->findings, DOUBT,
-                     "ZooKeeper's files are older than the data that to-zookeeper has taken from %s", run->data_path);
+        findings_add_named(&run->findings, DOUBT, "older-files",
+                           "ZooKeeper's files are older than the data that to-zookeeper has taken from %s",
+                           run->data_path);
     if (source->epochs.accepted == INT32_MAX)
         findings_add(&run->findings, REFUSAL, "ZooKeeper has reached the highest epoch");
 }
@@ -79,8 +82,8 @@ static void check_digest(struct switch_run *run, const struct zk_tree *tree)
         run->figures.digest = "matches";
     } else {
         run->figures.digest = "differs";
-        findings_add(&run->findings, DOUBT,
-                     "the znodes do not match ZooKeeper's digest, so files are damaged or missing");
+        findings_add_named(&run->findings, DOUBT, "digest",
+                           "the znodes do not match ZooKeeper's digest, so files are damaged or missing");
     }
 }
 
@@ -112,8 +115,9 @@ static void check_schemes(struct switch_run *run, const char *path, struct jute_
         else if (bytes_are(scheme, "x509"))
             run->needed_features |= ZOOKEEPER_X509;
         else if (!bytes_are(scheme, "world") && !bytes_are(scheme, "digest") && !bytes_are(scheme, "ip"))
-            findings_add(&run->findings, DOUBT, "%s: pactd has no ACL scheme %.*s, so that entry admits nobody", path,
-                         (int)scheme.len, (const char *)scheme.at);
+            findings_add_named(&run->findings, DOUBT, "acl-scheme",
+                               "%s: pactd has no ACL scheme %.*s, so that entry admits nobody", path, (int)scheme.len,
+                               (const char *)scheme.at);
     }
 }
 
@@ -135,8 +139,8 @@ void zoo_source_check(struct switch_run *run, const struct zoo_source *source, u
         else
             check_schemes(run, path, znode->acl);
         if (znode->lacks_acl)
-            findings_add(&run->findings, DOUBT,
-                         "%s: ZooKeeper's files lack the ACL, so only the super user gets access", path);
+            findings_add_named(&run->findings, DOUBT, "missing-acl",
+                               "%s: ZooKeeper's files lack the ACL, so only the super user gets access", path);
         if (zk_znode_ttl_ms(znode) > LIMIT_TTL_MS && !zk_tree_is_ephemeral(tree, znode))
             findings_add(&run->findings, WARNING, "%s: the TTL is shortened to ten years", path);
         if (is_hidden_by_pactd(znode))

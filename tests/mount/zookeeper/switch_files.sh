@@ -121,7 +121,10 @@ check "--json has the figures" test "$(convert from 1 -n --json 2>/dev/null | jq
 echo 9 >"$zoo/data/myid"
 check "an unknown myid" refused 'no server with the id'
 new_host && echo skipACL=yes >>"$cfg"
-check "ACLs that were never enforced" refused 'pactd enforces all ACLs'
+check "ACLs that were never enforced" refused 'pactd enforces all ACLs (--accept skipACL or -f'
+write_zookeeper 1 --wrong-digest
+check "--accept accepts only its refusal" refused '(--accept digest or -f' --accept skipACL
+check "and takes a list" prints 0 'warning: skipACL' convert from 1 --accept skipACL,digest
 
 echo "# owners, symlinks and filesystems"
 new_host

@@ -2,6 +2,7 @@
 pactfs_switch_ctl: env PATH=/usr/local/bin:/usr/bin:/bin pactctl --json
 pactfs_switch_command: >-
   {{ pactfs_switch_ctl }} {{ 'from' if pactfs_switch_to == 'pactd' else 'to' }}-zookeeper
+  {{ '--accept ' ~ pactfs_switch_accept | join(',') | quote if pactfs_switch_accept else '' }}
   {{ '-f' if pactfs_switch_force | bool else '' }} --unit {{ pactfs_zookeeper_unit | quote }} {{ pactfs_zoo_cfg | quote }}
 pactfs_switch_wait_seconds: 120
 pactfs_switch_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
