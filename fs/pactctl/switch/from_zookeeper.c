@@ -9,6 +9,7 @@
 #include "fs/pactctl/switch/run.h"
 #include "fs/pactctl/switch/servers.h"
 #include "fs/pactctl/switch/settings.h"
+#include "fs/pactctl/switch/zoo_release.h"
 #include "fs/pactctl/switch/zoo_source.h"
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
@@ -169,6 +170,9 @@ static int check_configurations(struct switch_run *run)
         if (run->zoo_dirs[i].state == ZOO_MISSING)
             return fail("%s is missing", run->zoo_dirs[i].path);
     settings_translate(run);
+    if (run->cfg.server_count > 1 && zoo_release_of(&run->zoo_dirs[0]) == ZOO_RELEASE_BELOW_3_5)
+        findings_add(&run->findings, WARNING,
+                     "this host has run ZooKeeper 3.4 or earlier; the way back needs 3.5 or later");
     if (servers_has_replica_unit(run) &&
         config_check(run->host, run->host->dir.files[FILE_PACTD_CONF].old) != EXIT_DONE)
         run->findings.refusals++;

@@ -11,7 +11,8 @@ int switch_command(struct tool *tool, int count, char **words, int (*go)(struct 
         code = servers_check_unit(&run);
     if (code != EXIT_DONE)
         return switch_close(&run, code);
-    code = servers_start(&run, go(&run));
+    code = go(&run);
+    code = servers_start(&run, code == EXIT_DONE ? findings_code(&run.findings) : code);
     summary_print(&run, code);
     const enum switch_position position = switch_position(&run);
     if (code != EXIT_DONE && (position == ON_WAY_THERE || position == ON_WAY_BACK))

@@ -3,14 +3,22 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "fs/pactctl/switch/pactd_start.h"
 #include "fs/pactctl/switch/zoo_start.h"
+#include "fs/pactctl/switch/zoo_unit.h"
 
 bool servers_has_replica_unit(const struct switch_run *run)
 {
     return run->host != NULL && run->host->has_systemd;
 }
 
-int servers_check_unit(const struct switch_run *run)
+static bool zookeeper_listens(const struct switch_run *run)
+{
+    return run->zoo_dirs[0].state != ZOO_FENCED && (zoo_address_probe(&run->cfg.client) == EADDRINUSE ||
+                                                    zoo_address_probe(&run->cfg.secure_client) == EADDRINUSE);
+}
+
+int servers_check_unit(struct switch_run *run)
 {
     if (run->zookeeper_unit == NULL)
         return EXIT_DONE;
@@ -19,7 +27,11 @@ int servers_check_unit(const struct switch_run *run)
     char *state = unit_property(run->zookeeper_unit, "LoadState");
     const int code = strcmp(state, "loaded") == 0 ? EXIT_DONE : fail("the unit %s is %s", run->zookeeper_unit, state);
     free(state);
-    return code;
+    if (code != EXIT_DONE)
+        return code;
+    if (!run->is_way_back || (zoo_unit_state(run->zookeeper_unit) == ZOO_UNIT_UP && !zookeeper_listens(run)))
+        zoo_unit_check_dependents(run->zookeeper_unit, !run->is_way_back, &run->findings);
+    return run->is_trial ? EXIT_DONE : findings_code(&run->findings);
 }
 
 /* --- stopping --- */
@@ -74,6 +86,15 @@ static int check_logs_have_no_writer(const struct zoo_dir *logs)
     return code;
 }
 
+/* systemd passes a stop on to other units even if this one does not run. A failed unit may have used up its starts. */
+static int stop_zookeeper_unit(const char *unit)
+{
+    const enum zoo_unit_state state = zoo_unit_state(unit);
+    if (state == ZOO_UNIT_UP)
+        return unit_stop(unit);
+    return state == ZOO_UNIT_FAILED ? unit_command("reset-failed", NULL, unit) : EXIT_DONE;
+}
+
 /* ZooKeeper locks no file. */
 int servers_stop_zookeeper(struct switch_run *run)
 {
@@ -82,7 +103,7 @@ int servers_stop_zookeeper(struct switch_run *run)
         return EXIT_DONE;
     if (run->zookeeper_unit != NULL && !run->has_stopped_zookeeper) {
         run->has_stopped_zookeeper = unit_is_active(run->zookeeper_unit);
-        if (unit_stop(run->zookeeper_unit) != EXIT_DONE)
+        if (stop_zookeeper_unit(run->zookeeper_unit) != EXIT_DONE)
             return EXIT_FAILED;
     }
     for (size_t i = 0; i < sizeof ports / sizeof(const struct zoo_address *); i++)
@@ -98,6 +119,15 @@ static int start_then_enable(const char *unit, const char *option)
 {
     const int code = unit_command("start", option, unit);
     return code != EXIT_DONE || unit_is_enabled(unit) ? code : unit_command("enable", NULL, unit);
+}
+
+/* A unit can stay active after the fenced ZooKeeper has exited, as Debian's does. A start would do nothing then. */
+static int start_zookeeper_unit(const struct switch_run *run)
+{
+    const bool may_serve = run->outcome != OUTCOME_CONVERTED && zookeeper_listens(run);
+    if (!may_serve && stop_zookeeper_unit(run->zookeeper_unit) != EXIT_DONE)
+        return EXIT_FAILED;
+    return start_then_enable(run->zookeeper_unit, NULL);
 }
 
 static bool has_mount_unit(const struct host *host)
@@ -127,6 +157,17 @@ static void restart_stopped(const struct switch_run *run)
         unit_restart(run->host->replica_unit.name);
 }
 
+static int confirm_pactd(struct switch_run *run)
+{
+    if (run->zookeeper_unit != NULL && unit_end(run->zookeeper_unit) != EXIT_DONE)
+        return EXIT_FAILED;
+    if (servers_has_replica_unit(run))
+        return pactd_start_follow(run);
+    if (run->host != NULL && run->outcome == OUTCOME_UNCHANGED)
+        pactd_start_look(run);
+    return EXIT_DONE;
+}
+
 int servers_start(struct switch_run *run, int code)
 {
     if (run->disk.self != NULL)
@@ -138,12 +179,12 @@ int servers_start(struct switch_run *run, int code)
     const bool is_at_pactd = switch_position(run) == AT_PACTD;
     const struct epochs given = zoo_dir_epochs(&run->zoo_dirs[0], 0);
     if (run->zookeeper_unit != NULL && !is_at_pactd)
-        code = start_then_enable(run->zookeeper_unit, NULL);
+        code = start_zookeeper_unit(run);
     if (code == EXIT_DONE && servers_has_replica_unit(run))
         code = switch_is_given_back(run) ? end_pactfs_units(run->host) : start_pactfs_units(run->host);
-    if (code != EXIT_DONE || run->zookeeper_unit == NULL)
+    if (code != EXIT_DONE)
         return code;
     if (is_at_pactd)
-        return unit_end(run->zookeeper_unit);
-    return run->outcome == OUTCOME_CONVERTED ? zoo_start_follow(run, given) : EXIT_DONE;
+        return confirm_pactd(run);
+    return run->zookeeper_unit != NULL ? zoo_start_follow(run, given) : EXIT_DONE;
 }

@@ -32,18 +32,26 @@ static bool has_started_server(const struct switch_run *run)
     return switch_position(run) == AT_PACTD ? servers_has_replica_unit(run) : run->zookeeper_unit != NULL;
 }
 
+static json_t *serving_json(const struct switch_cluster *cluster)
+{
+    if (cluster->stage != CLUSTER_SERVING)
+        return json_null();
+    return json_pack("{s:I,s:I}", "znodes", (json_int_t)cluster->znodes, "sessions", (json_int_t)cluster->sessions);
+}
+
 static void print_summary_json(const struct switch_run *run)
 {
     const struct switch_figures *figures = &run->figures;
     const struct zoo_address *client = &run->cfg.client;
-    json_print(json_pack("{s:s,s:s,s:b,s:I,s:I,s:I,s:s?,s:I,s:I,s:I,s:I,s:O?,s:{s:o,s:i}}", "outcome",
+    json_print(json_pack("{s:s,s:s,s:b,s:I,s:I,s:I,s:s?,s:I,s:I,s:I,s:I,s:O?,s:{s:o,s:i},s:o}", "outcome",
                          outcomes[run->outcome].name, "system", positions[switch_position(run)].name, "started",
                          (int)has_started_server(run), "zxid", (json_int_t)figures->zxid, "znodes",
                          (json_int_t)figures->znodes, "sessions", (json_int_t)figures->sessions, "digest",
                          figures->digest, "gap_ms", (json_int_t)figures->gap_ms, "shortest_session_ms",
                          (json_int_t)figures->shortest_session_ms, "warnings", (json_int_t)run->findings.warnings,
                          "refusals", (json_int_t)run->findings.refusals, "settings", run->settings, "client_address",
-                         "host", json_text(client->host, strlen(client->host)), "port", (int)client->port));
+                         "host", json_text(client->host, strlen(client->host)), "port", (int)client->port, "serving",
+                         serving_json(&run->cluster)));
 }
 
 static void print_figures(const struct switch_run *run)
@@ -68,11 +76,22 @@ static void print_settings(json_t *settings)
     }
 }
 
+static void print_cluster(const struct switch_cluster *cluster)
+{
+    if (cluster->stage == CLUSTER_SERVING)
+        printf("The cluster serves, with %" PRIu64 " znodes and %" PRIu64 " sessions.\n", cluster->znodes,
+               cluster->sessions);
+    else if (cluster->stage != CLUSTER_UNKNOWN)
+        printf("The cluster does not serve yet: %s.\n", cluster->text);
+}
+
 /* zoo_start.h explains the exit. */
 static void print_start_advice(const struct switch_run *run)
 {
     const bool is_at_pactd = switch_position(run) == AT_PACTD;
     printf("Start %s now.\n", is_at_pactd ? "pactd" : "ZooKeeper");
+    if (is_at_pactd && run->host != NULL)
+        puts("Then run pactctl from-zookeeper again to see whether the cluster serves.");
     if (!is_at_pactd && run->outcome == OUTCOME_CONVERTED && run->cfg.server_count > 1)
         puts("If it exits with status 13, start it again when the other hosts serve.");
 }
@@ -98,6 +117,7 @@ void summary_print(struct switch_run *run, int code)
     if (run->is_trial && run->settings != NULL && !run->cfg.has_command_line)
         puts("No running ZooKeeper was found, so the Java options of its unit are not considered.");
     printf("%s %s\n", outcomes[run->outcome].sentence, positions[switch_position(run)].sentence);
+    print_cluster(&run->cluster);
     if (!run->is_trial && run->outcome != OUTCOME_UNCHANGED && !has_started_server(run))
         print_start_advice(run);
 }

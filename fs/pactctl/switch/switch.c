@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 static int read_switch_arguments(struct switch_run *run, int count, char **words)
 {
@@ -11,7 +12,8 @@ static int read_switch_arguments(struct switch_run *run, int count, char **words
                                             {"unit", required_argument, NULL, 'u'},
                                             {"accept", required_argument, NULL, 'c'},
                                             {0}};
-    const struct option *accepted = strcmp(words[0], "from-zookeeper") == 0 ? options : options + 1;
+    run->is_way_back = strcmp(words[0], "to-zookeeper") == 0;
+    const struct option *accepted = run->is_way_back ? options + 1 : options;
     for (int c; (c = option_next(count, words, "+nf", accepted)) != -1;) {
         if (c == '?' || ((c == 'u' || c == 'c') && (*optarg == '\0' || *optarg == '-')))
             return usage_if(option_refusal(words[0]));
@@ -162,6 +164,12 @@ void switch_check_zoo_dirs(struct switch_run *run)
         if (obstacle != NULL)
             findings_add(&run->findings, REFUSAL, "%s cannot be exchanged: %s", run->zoo_dirs[i].path, obstacle);
     }
+}
+
+uint64_t switch_start_timeout_ms(const struct switch_run *run)
+{
+    enum { LEAST_MS = 30000, GAPS = 10 };
+    return number_max(LEAST_MS, GAPS * run->figures.gap_ms);
 }
 
 void switch_count_session(struct switch_figures *figures, uint32_t timeout_ms)

@@ -45,8 +45,24 @@ struct switch_figures {
     const char *digest;           /* what the comparison with ZooKeeper's digest has shown, or NULL */
 };
 
+enum cluster_stage {
+    CLUSTER_UNKNOWN,     /* The replica has not answered, or was not asked. */
+    CLUSTER_UNCONVERTED, /* A member runs with its former data. */
+    CLUSTER_UNREACHABLE, /* The members that are not known to be converted do not answer. */
+    CLUSTER_ELECTING,    /* All members are converted, and none leads. */
+    CLUSTER_SERVING,
+};
+
+/* What this host's converted replica reports. */
+struct switch_cluster {
+    enum cluster_stage stage;
+    uint64_t znodes, sessions;
+    char text[LIMIT_TEXT_BYTES]; /* what the cluster waits for, unless it serves */
+};
+
 struct switch_run {
     struct tool *tool;
+    bool is_way_back;           /* to-zookeeper */
     bool is_trial;              /* -n */
     bool is_anew;               /* --anew */
     const char *zookeeper_unit; /* --unit, or NULL */
@@ -66,6 +82,7 @@ struct switch_run {
     bool has_stopped_replica, has_stopped_zookeeper; /* These units were running. */
     enum switch_outcome outcome;
     struct switch_figures figures;
+    struct switch_cluster cluster;
     uint32_t needed_features; /* the enum zookeeper_feature that the ACLs depend on */
     json_t *settings;         /* the settings of pactd that correspond to zoo.cfg, or NULL */
 };
@@ -82,6 +99,8 @@ enum switch_position switch_position(const struct switch_run *run);
 const struct zoo_dir *switch_log_dir(const struct switch_run *run);
 /* Adds a finding for each of ZooKeeper's directories that cannot be exchanged. */
 void switch_check_zoo_dirs(struct switch_run *run);
+/* Returns how long a started server may take for one step towards serving. */
+uint64_t switch_start_timeout_ms(const struct switch_run *run);
 /* Counts a session of a client. */
 void switch_count_session(struct switch_figures *figures, uint32_t timeout_ms);
 

@@ -8,6 +8,7 @@
 #include "fs/pactctl/switch/quorums.h"
 #include "fs/pactctl/switch/run.h"
 #include "fs/pactctl/switch/servers.h"
+#include "fs/pactctl/switch/zoo_release.h"
 #include "fs/pactctl/zookeeper/zk_export.h"
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
@@ -102,6 +103,23 @@ static int return_without_data(struct switch_run *run)
     return abort_way_there(run);
 }
 
+/* The harm begins when ZooKeeper starts. Without --unit the operator does that, after reading the warning, and can
+ * abort instead. */
+static void check_release(struct switch_run *run)
+{
+    if (run->cfg.server_count == 1)
+        return;
+    const enum zoo_release release = zoo_release_of(&run->zoo_dirs[0]);
+    if (release == ZOO_RELEASE_BELOW_3_5)
+        findings_add_named(&run->findings, run->is_trial || run->zookeeper_unit != NULL ? DOUBT : WARNING,
+                           "old-zookeeper",
+                           "this host has run ZooKeeper 3.4 or earlier, which can leave one server with other data "
+                           "after the way back; install 3.5 or later before ZooKeeper starts");
+    else if (release == ZOO_RELEASE_UNKNOWN)
+        findings_add(&run->findings, WARNING,
+                     "no old files show ZooKeeper's release; below 3.5, one server can be left with other data");
+}
+
 static int check_way_back(struct switch_run *run, const struct stored *stored)
 {
     if (run->zoo_dirs[0].state == ZOO_FILLED)
@@ -110,6 +128,7 @@ static int check_way_back(struct switch_run *run, const struct stored *stored)
                      run->zoo_dirs[0].path);
     switch_check_zoo_dirs(run);
     quorums_check_way_back(run, stored);
+    check_release(run);
     losses_find(run, stored->state);
     return findings_code(&run->findings);
 }

@@ -12,6 +12,8 @@
 #define FENCE_TEXT                                                                                                     \
     "pactd has this data now. This file keeps ZooKeeper from starting: see pactctl to-zookeeper.\nattempt "
 
+#define KEPT_SUFFIX ".before-pactfs-"
+
 struct sibling {
     char name[2 * NAME_MAX];
 };
@@ -19,7 +21,7 @@ struct sibling {
 static struct sibling kept_of(const struct zoo_dir *dir, uint64_t attempt)
 {
     struct sibling kept;
-    char *suffix = dated_name(".before-pactfs-", attempt);
+    char *suffix = dated_name(KEPT_SUFFIX, attempt);
     snprintf(kept.name, sizeof kept.name, "%s%s", dir->name, suffix);
     free(suffix);
     return kept;
@@ -123,6 +125,14 @@ struct epochs zoo_dir_epochs(const struct zoo_dir *dir, uint64_t zxid)
 bool zoo_dir_has_attempt(const struct zoo_dir *dir, uint64_t attempt)
 {
     return local_dir_stat(&dir->parent, kept_of(dir, attempt).name).st_mode != 0;
+}
+
+bool zoo_dir_is_own_or_kept(const struct zoo_dir *dir, const char *name)
+{
+    if (!bytes_begin_with(bytes_of_text(name), dir->name))
+        return false;
+    const char *suffix = name + strlen(dir->name);
+    return *suffix == '\0' || bytes_begin_with(bytes_of_text(suffix), KEPT_SUFFIX);
 }
 
 const char *zoo_dir_obstacle(const struct zoo_dir *dir)

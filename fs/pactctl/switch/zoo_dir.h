@@ -30,6 +30,8 @@ char *zoo_dir_files(const struct zoo_dir *dir);
 /* Returns the epochs in those files. Neither is below the epoch of `zxid`. */
 struct epochs zoo_dir_epochs(const struct zoo_dir *dir, uint64_t zxid);
 bool zoo_dir_has_attempt(const struct zoo_dir *dir, uint64_t attempt);
+/* Returns whether a name in `parent` is version-2, or has the files that some attempt has kept. */
+bool zoo_dir_is_own_or_kept(const struct zoo_dir *dir, const char *name);
 /* Returns why version-2 cannot be exchanged, or NULL. */
 const char *zoo_dir_obstacle(const struct zoo_dir *dir);
 

@@ -8,9 +8,9 @@
 
 #include "fs/pactctl/switch/switch.h"
 
-/* Returns when ZooKeeper has joined a leader, or has found none. It restarts a ZooKeeper that exits before that. If the
- * outcome stays unknown, it adds a warning. `given` are the epochs before the start. Returns EXIT_DONE, or prints a
- * message and returns EXIT_FAILED. */
-int zoo_start_follow(struct switch_run *run, struct epochs given);
+/* Returns EXIT_DONE when ZooKeeper serves, or when it runs and waits for a majority that does not. It restarts a
+ * ZooKeeper that exits before that. Otherwise it prints a message and returns EXIT_FAILED. `given` are the epochs
+ * before the start. */
+int zoo_start_follow(const struct switch_run *run, struct epochs given);
 
 #endif

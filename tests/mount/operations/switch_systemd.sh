@@ -94,7 +94,9 @@ play_back() {
 }
 
 switch_by_hand() {
-    for h in 3 1 2; do follow "$h" from-zookeeper.md 'from-zookeeper --unit'; done
+    for h in 3 1; do follow "$h" from-zookeeper.md 'from-zookeeper --unit'; done
+    on 2 pactctl from-zookeeper --unit zookeeper "$cfg" >"$WORK/last-conversion"
+    check "the last conversion confirms that the cluster serves" grep 'The cluster serves, with [1-9]' "$WORK/last-conversion"
     client_goes_on pactd
 }
 

@@ -108,6 +108,25 @@ switch_hosts from 1 2 3
 check "two of three voters do, beside an observer" all_have 3
 check "the way back is refused, because the third voter is stale" prints 1 'one of the observers' convert to 1 -n
 
+echo "# ZooKeeper 3.4"
+new_hosts 3 3 3
+for i in 1 2; do write_zookeeper $i --release-3-4; done
+check "the check warns of the way back" prints 0 'the way back needs 3.5' convert from 1 -n
+switch_hosts from 1 2 3
+eventually all_have 3
+check "which is refused" prints 1 '(--accept old-zookeeper' convert to 1 -n
+check "unless the operator accepts that" convert to 1 -n --accept old-zookeeper
+check "a newer release is not named" not grep -F ' 3.5 or' <(convert to 3 -n 2>&1)
+rm -r "$WORK"/zoo-2/data/version-2.before-*
+check "an unknown release is" prints 0 "no old files show ZooKeeper's release" convert to 2 -n
+stop_members 1
+check "an operator who starts ZooKeeper by hand is warned" prints 0 'warning: this host has run ZooKeeper 3.4' convert to 1
+new_hosts 3
+write_zookeeper 1 --release-3-4
+switch_hosts from 1
+eventually all_have 3
+check "a standalone server can go back" convert to 1 -n
+
 echo "# equal zxids with different states"
 new_hosts 3 3 3
 write_zookeeper 3 --timeout 200000

@@ -49,6 +49,7 @@ for h in 1 2 3; do
     check "and calls nobody unreachable" not grep -E 'unreachable|not reached' <(at $h status)
     check "also in JSON" test "$(at $h -j status | jq -c '[.switch_waits_for, [.members[].converted]]')" == '[[1,2],[false,false,true]]'
 done
+check "so does the command" prints 0 'does not serve yet: converted members: 3; the switch waits for: 1 2' convert from 3
 stop 3
 check "the other command aborts" prints 0 aborted convert to 3
 start 3
@@ -60,6 +61,7 @@ eventually on 1 health
 on 1 host revoke host6 &>/dev/null
 go_there 1 2
 eventually have_voters 1 2 3 || fail "the cluster does not begin"
+check "the command confirms that the cluster serves" prints 0 "The cluster serves, with $(on 1 -j status | jq .znodes) znodes and" convert from 2
 check "a running mount shows the new tree" eventually shows 5.mnt/other 1
 check "so does one with a granted key" eventually shows 4.mnt/app/config old
 check "which may write in its directory" eventually writes 4.mnt/app/config new

@@ -24,8 +24,10 @@ def digest_of(path, data, czxid, mzxid, version, creations, owner):
 
 def znodes(options):
     """Yields the path, the data, the number of children and the owner."""
-    yield from ((b'', b'', 1, 0), (b'/zookeeper', b'', 0, 0), (b'/zookeeper/quota', b'', 0, 0), (b'/zookeeper/config', b'', 0, 0),
-                (b'/app', b'0', 1, 0), (b'/app/owner', b'me', 0, SESSION))
+    yield from ((b'', b'', 1, 0), (b'/zookeeper', b'', 0, 0), (b'/zookeeper/quota', b'', 0, 0))
+    if not options.release_3_4:
+        yield b'/zookeeper/config', b'', 0, 0
+    yield from ((b'/app', b'0', 1, 0), (b'/app/owner', b'me', 0, SESSION))
     for item in options.znode:
         path, _, data = item.encode().partition(b'=')
         yield path, data, 0, 0
@@ -65,6 +67,7 @@ def main():
     for name, default in ('--epoch', 1), ('--writes', 3), ('--bulk', 0), ('--timeout', 300000):
         parser.add_argument(name, type=int, default=default)
     parser.add_argument('--znode', action='append', default=[], metavar='PATH[=DATA]')
+    parser.add_argument('--release-3-4', action='store_true')
     parser.add_argument('--gzip', action='store_true')
     parser.add_argument('--wrong-digest', action='store_true')
     options = parser.parse_args()
