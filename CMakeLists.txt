@@ -183,7 +183,8 @@ pact_library(pact_backup replica/backup pact_load pact_store pact_os)
 pact_library(pact_zk_convert replica/zk/convert pact_jute pact_load PkgConfig::OPENSSL PkgConfig::SODIUM)
 pact_library(pact_zk_watch replica/zk/watch pact_zk_convert)
 pact_library(pact_zk replica/zk pact_zk_watch)
-pact_library(pact_zk_sasl replica/zk/sasl pact_zk PkgConfig::SASL)
+pact_library(pact_zk_secrets replica/zk/secrets pact_base)
+pact_library(pact_zk_sasl replica/zk/sasl pact_zk pact_zk_secrets PkgConfig::SASL)
 pact_library(pact_zk_port replica/zk/port pact_zk pact_os PkgConfig::UV)
 
 pact_library(pact_runtime_loop replica/runtime/loop pact_zab pact_view pact_store pact_net PkgConfig::UV)
@@ -232,7 +233,7 @@ pact_library(pact_archive fs/pactctl/archive pact_tool pact_backup pact_import p
 pact_library(pact_plan fs/pactctl/apply pact_archive)
 pact_library(pact_commands fs/pactctl/commands pact_tool pact_backup)
 pact_library(pact_setup fs/pactctl/setup pact_commands pact_archive)
-pact_library(pact_switch fs/pactctl/switch pact_setup)
+pact_library(pact_switch fs/pactctl/switch pact_setup pact_zk_secrets)
 
 function(pact_program name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c)

@@ -13,7 +13,7 @@
 #include "replica/zk/policy.h"
 #include "replica/zk/port/port_tls.h"
 #include "replica/zk/sasl/cyrus.h"
-#include "replica/zk/sasl/secret_file.h"
+#include "replica/zk/secrets/secret_file.h"
 #include "replica/zk/words.h"
 
 /* The host defaults to the one at which this replica listens. */

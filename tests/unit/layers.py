@@ -21,6 +21,7 @@ SHARED_WITH_FS = {
     'replica/view': 'A client reads the records and the answers that this folder writes.',
     'replica/backup': 'pactctl writes the backups that a replica restores.',
     'replica/zk/convert': 'pactctl converts names and ACL lists as the ZooKeeper port does.',
+    'replica/zk/secrets': 'The check of a switch reads a JAAS file as the replica will.',
     'replica/runtime/embedded.h': 'pactfs can start a replica in its own process.',
 }
 # Pure folders include only system headers for types and memory.

@@ -15,7 +15,7 @@ PATHS = [path for top in TOPS for path in (ROOT / top, *(ROOT / top).rglob('*'))
 ENDS = {'/'.join(path.parts[i:]) for path in PATHS for i in range(len(ROOT.parts), len(path.parts))}
 ENDS |= {end.removesuffix('.c') for end in ENDS}  # A program or a module has the name of its source.
 # These are files of other projects, and the examples' names for a user's scripts.
-FOREIGN = set('hbase-env.sh zkServer.sh sched.h linux/fuse.h compute.sh encode.sh fetch.sh report.sh serve.sh web.sh worker.sh'.split())
+FOREIGN = set('hbase-env.sh zookeeper-env.sh zkServer.sh sched.h linux/fuse.h compute.sh encode.sh fetch.sh report.sh serve.sh web.sh worker.sh'.split())
 NAME = re.compile(r'(?<![\w/.*$<{}-])((?:[\w-]+/)*[\w-]+\.(?:[ch]|sh|py|md|common|proto)|'
                   r'(?:fs|replica|proto|tests|examples|docs)(?:/[\w.-]*\w)+)(?![\w*>-]|\.\w)')
 

@@ -9,7 +9,8 @@
 #include "fs/pactctl/switch/run.h"
 #include "fs/pactctl/switch/servers.h"
 #include "fs/pactctl/switch/settings.h"
-#include "fs/pactctl/switch/zoo_release.h"
+#include "fs/pactctl/switch/settings_audit.h"
+#include "fs/pactctl/switch/zoo_query.h"
 #include "fs/pactctl/switch/zoo_source.h"
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
@@ -43,6 +44,7 @@ static void check_former(struct switch_run *run, const struct stored *former)
         findings_add_named(&run->findings, DOUBT, "missing-keys",
                            "%s lacks the keys of the cluster: start pactd, and let it catch up first", run->data_path);
     quorums_check_way_there(run, former);
+    settings_check_mounts(run, state_node(former->state, ROOT_ID)->attr.mode);
 }
 
 static int read_former(struct switch_run *run, struct heritage *heritage)
@@ -166,11 +168,14 @@ static int fence_and_convert(struct switch_run *run, struct heritage *heritage)
 static int check_configurations(struct switch_run *run)
 {
     switch_check_zoo_dirs(run);
+    zoo_query_serves(&run->cfg.client, &run->served_zxid);
     for (size_t i = 0; i < run->zoo_dir_count; i++)
         if (run->zoo_dirs[i].state == ZOO_MISSING)
             return fail("%s is missing", run->zoo_dirs[i].path);
     settings_translate(run);
-    if (run->cfg.server_count > 1 && zoo_release_of(&run->zoo_dirs[0]) == ZOO_RELEASE_BELOW_3_5)
+    const enum zoo_release release = zoo_release_of(&run->zoo_dirs[0]);
+    settings_audit(run, release);
+    if (run->cfg.server_count > 1 && release == ZOO_RELEASE_BELOW_3_5)
         findings_add(&run->findings, WARNING,
                      "this host has run ZooKeeper 3.4 or earlier; the way back needs 3.5 or later");
     if (servers_has_replica_unit(run) &&

@@ -79,6 +79,9 @@ void losses_find(struct switch_run *run, const struct state *state)
 {
     struct loss_counts counts = {.run = run, .max_buffer = zoo_cfg_max_buffer(&run->cfg)};
     run->figures.zxid = state_zxid(state);
+    if (zoo_cfg_is_unreadable(&run->cfg, "-Djute.maxbuffer"))
+        findings_add(&run->findings, WARNING,
+                     "the value of jute.maxbuffer cannot be read, so all data of 1 MiB or more is named");
     find_in_sessions(run, state);
     zk_walk(state, find_in_znode, &counts);
     if (counts.ttls > 0 && !zoo_cfg_is_on(&run->cfg, "extendedTypesEnabled"))

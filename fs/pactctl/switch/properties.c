@@ -5,6 +5,7 @@
 
 #define BLANKS   " \t\f"
 #define NEWLINES "\r\n"
+#define QUOTES   "\"'"
 
 /* Writes the character of \uXXXX as UTF-8. */
 static void put_unicode(const char *digits, FILE *to)
@@ -73,23 +74,68 @@ void properties_parse(const char *text, json_t *into)
     }
 }
 
-void properties_take_option(char *word, json_t *into)
+/* Takes over `value`. */
+static void store_option(const char *word, size_t name_len, json_t *value, json_t *into)
 {
     static const char own[] = "-Dzookeeper.";
-    char *value = strstr(word, "-D");
-    const char *name = strsep(&value, "=");
-    if (value == NULL)
-        return;
-    if (bytes_begin_with(bytes_of_text(name), own))
-        name += strlen(own);
-    json_object_set_new_nocheck(into, name, json_string_nocheck(value));
+    char *name = mem_copy(word, name_len);
+    json_object_set_new_nocheck(into, bytes_begin_with(bytes_of_text(name), own) ? name + strlen(own) : name, value);
+    free(name);
 }
 
+void properties_take_option(const char *word, json_t *into)
+{
+    const size_t name_len = strcspn(word, "=");
+    if (word[name_len] == '=')
+        store_option(word, name_len, json_string_nocheck(word + name_len + 1), into);
+}
+
+static bool ends_word(char next)
+{
+    return strchr(BLANKS ";)\\", next) != NULL;
+}
+
+/* Reads the value at *at, and advances *at. A quote at its beginning either opens the value, or closes the shell's
+ * string around an empty value. A value is incomplete if the word goes on behind a quote. */
+static json_t *take_shell_value(const char **at)
+{
+    const char *value = *at, *quote = value + (*value == '\\');
+    const bool is_quoted = *quote != '\0' && strchr(QUOTES, *quote) != NULL && !ends_word(quote[1]);
+    if (is_quoted)
+        value = quote + 1;
+    const size_t len =
+        is_quoted ? strcspn(value, (const char[]){*quote, '\\', '\0'}) : strcspn(value, BLANKS QUOTES "\\");
+    const char *end = value + len;
+    *at = end + strspn(end, QUOTES "\\");
+    const bool is_complete = (!is_quoted || *end != '\0') && ends_word(**at);
+    return is_complete && strcspn(value, "$`") >= len ? json_stringn_nocheck(value, len) : json_null();
+}
+
+static void scan_line(const char *line, json_t *into)
+{
+    for (const char *at = line; *at != '\0';) {
+        const bool follows_blank = at == line || strchr(BLANKS, at[-1]) != NULL;
+        if (follows_blank && *at == '#')
+            return;
+        const char *word = at++;
+        if (strncmp(word, "-D", 2) != 0 || !(follows_blank || strchr(QUOTES "=(-}", word[-1]) != NULL))
+            continue;
+        const size_t name_len = strcspn(word, "=" BLANKS QUOTES);
+        if (word[name_len] != '=')
+            continue;
+        at = word + name_len + 1;
+        store_option(word, name_len, take_shell_value(&at), into);
+    }
+}
+
+/* ZooKeeper's scripts give CLIENT_JVMFLAGS only to clients. */
 void properties_scan_script(const char *text, json_t *into)
 {
     char *copy = mem_text(text), *rest = copy;
-    for (char *line; (line = strsep(&rest, NEWLINES)) != NULL;)
-        for (char *word; (word = strsep(&line, BLANKS "\"'\\")) != NULL && *word != '#';)
-            properties_take_option(word, into);
+    for (const char *line; (line = strsep(&rest, NEWLINES)) != NULL;) {
+        const char *for_clients = strstr(line, "CLIENT_JVMFLAGS=");
+        if (for_clients == NULL || for_clients > line + strcspn(line, "="))
+            scan_line(line, into);
+    }
     free(copy);
 }

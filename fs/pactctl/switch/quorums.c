@@ -1,5 +1,7 @@
 #include "fs/pactctl/switch/quorums.h"
 
+#include <inttypes.h>
+
 #include "proto/base/number.h"
 #include "proto/net/address.h"
 #include "replica/state/apply/apply.h"
@@ -21,6 +23,20 @@ static bool find_members(const struct switch_run *run, const struct stored *stor
     return false;
 }
 
+/* The members belong on the voters, so an observer is sure to have one only if all servers do. */
+static void check_observers(struct switch_run *run, size_t member_count)
+{
+    const struct zoo_cfg *cfg = &run->cfg;
+    if (member_count >= cfg->server_count)
+        return;
+    for (const struct zoo_server *server = cfg->servers; server < cfg->servers + cfg->server_count; server++)
+        if (!server->votes && server != cfg->self)
+            findings_add(&run->findings, WARNING,
+                         "server.%" PRIu64 " at %s is an observer: its clients lose their server, unless that host has "
+                         "a member or they know other addresses",
+                         server->id, server->election.host);
+}
+
 void quorums_check_way_there(struct switch_run *run, const struct stored *stored)
 {
     struct membership members;
@@ -29,6 +45,7 @@ void quorums_check_way_there(struct switch_run *run, const struct stored *stored
     if (!cfg->self->votes)
         findings_add(&run->findings, WARNING,
                      "this ZooKeeper is an observer, so this member does not count towards the majority");
+    check_observers(run, members.count);
     if (members.count == 0 || (state_zxid(stored->state) == 0 && run->host == NULL))
         return; /* The replica has promised nothing, and may get another --ensemble. */
     if (membership_votes(&members) < members.count)
@@ -45,7 +62,8 @@ void quorums_check_way_there(struct switch_run *run, const struct stored *stored
                      members.count, cfg->path, cfg->server_count);
     else if (members.count < cfg->voter_count)
         findings_add(&run->findings, WARNING,
-                     "the way back will need a zoo.cfg without the voters that are no members");
+                     "the clients of the voters that are no members lose their server, and the way back will need a "
+                     "zoo.cfg without those voters");
 }
 
 static bool resolve_host(const char *host, struct addresses *addresses)

@@ -166,6 +166,11 @@ void switch_check_zoo_dirs(struct switch_run *run)
     }
 }
 
+bool switch_read_own_setting(const struct switch_run *run, const char *name, char value[PATH_MAX])
+{
+    return run->host != NULL && read_setting(run->host->dir.path, "pactd.conf", name, value, PATH_MAX);
+}
+
 uint64_t switch_start_timeout_ms(const struct switch_run *run)
 {
     enum { LEAST_MS = 30000, GAPS = 10 };

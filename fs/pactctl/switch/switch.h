@@ -82,6 +82,7 @@ struct switch_run {
     bool has_stopped_replica, has_stopped_zookeeper; /* These units were running. */
     enum switch_outcome outcome;
     struct switch_figures figures;
+    uint64_t served_zxid; /* what the running ZooKeeper had applied before its files were read; 0: not known */
     struct switch_cluster cluster;
     uint32_t needed_features; /* the enum zookeeper_feature that the ACLs depend on */
     json_t *settings;         /* the settings of pactd that correspond to zoo.cfg, or NULL */
@@ -99,6 +100,8 @@ enum switch_position switch_position(const struct switch_run *run);
 const struct zoo_dir *switch_log_dir(const struct switch_run *run);
 /* Adds a finding for each of ZooKeeper's directories that cannot be exchanged. */
 void switch_check_zoo_dirs(struct switch_run *run);
+/* Copies a value of pactd.conf. Returns false if it is not set, or if no pactd.conf describes this replica. */
+bool switch_read_own_setting(const struct switch_run *run, const char *name, char value[PATH_MAX]);
 /* Returns how long a started server may take for one step towards serving. */
 uint64_t switch_start_timeout_ms(const struct switch_run *run);
 /* Counts a session of a client. */

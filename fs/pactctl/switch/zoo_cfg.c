@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 #include <strings.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/pactctl/switch/java_process.h"
 #include "fs/pactctl/switch/properties.h"
@@ -21,11 +21,16 @@ const char *zoo_cfg_text(const struct zoo_cfg *cfg, const char *name, const char
     return value != NULL && *value != '\0' ? value : otherwise;
 }
 
+bool zoo_cfg_is_unreadable(const struct zoo_cfg *cfg, const char *name)
+{
+    return json_is_null(json_object_get(cfg->values, name));
+}
+
+/* Java reads the number of a property as C does, so a leading 0 means octal. */
 uint64_t zoo_cfg_number(const struct zoo_cfg *cfg, const char *name, uint64_t otherwise)
 {
     char *end;
-    const char *text = zoo_cfg_text(cfg, name, "");
-    const long long number = strtoll(text, &end, strncasecmp(text, "0x", 2) == 0 ? 16 : 10);
+    const long long number = strtoll(zoo_cfg_text(cfg, name, ""), &end, *name == '-' ? 0 : 10);
     return number > 0 && number <= INT32_MAX && *end == '\0' ? (uint64_t)number : otherwise;
 }
 
@@ -168,42 +173,65 @@ static int read_properties(const char *path, json_t *into)
     return EXIT_DONE;
 }
 
-static void read_java_options(struct zoo_cfg *cfg)
+/* Returns the options in the scripts that ZooKeeper reads at its start. The caller releases them. */
+static json_t *read_scripts(const char *cfg_path, json_t *unread)
 {
     static const char *const scripts[] = {"environment", "zookeeper-env.sh", "java.env"};
     char text[PATH_MAX];
-    const char *slash = strrchr(cfg->path, '/');
+    json_t *options = mem_check(json_object());
+    const char *slash = strrchr(cfg_path, '/');
     for (size_t i = 0; i < sizeof scripts / sizeof *scripts; i++) {
-        char *path = mem_format("%.*s%s", slash != NULL ? (int)(slash + 1 - cfg->path) : 0, cfg->path, scripts[i]);
+        char *path = mem_format("%.*s%s", slash != NULL ? (int)(slash + 1 - cfg_path) : 0, cfg_path, scripts[i]);
         char *content = read_config_file(path, text, sizeof text);
         if (content != NULL)
-            properties_scan_script(content, cfg->values);
+            properties_scan_script(content, options);
+        else if (access(path, F_OK) == 0)
+            json_array_append_new(unread, json_string_nocheck(text));
         free(content);
         free(path);
     }
+    return options;
 }
 
 /* The conversion must give the same tree after ZooKeeper has stopped, so enforceQuota counts only in a file. */
-static void add_command_line(struct zoo_cfg *cfg)
+static void take_quotas_from_files(struct zoo_cfg *cfg, json_t *running, json_t *scripts)
 {
-    struct stat owner;
-    char *files = mem_format("%s/version-2", cfg->data_dir);
-    json_t *options = java_process_options(cfg->path, stat(files, &owner) == 0 ? owner.st_uid : 0);
-    free(files);
-    cfg->has_command_line = options != NULL;
-    if (options == NULL)
+    static const char name[] = "enforceQuota";
+    if (json_object_get(cfg->values, name) != NULL)
         return;
-    cfg->has_unsaved_quotas = zoo_cfg_is_on(&(struct zoo_cfg){.values = options}, "enforceQuota") &&
-                              json_object_get(cfg->values, "enforceQuota") == NULL;
-    json_object_del(options, "enforceQuota");
+    cfg->has_unsaved_quotas = zoo_cfg_is_on(&(struct zoo_cfg){.values = running}, name) !=
+                              zoo_cfg_is_on(&(struct zoo_cfg){.values = scripts}, name);
+    json_object_del(running, name);
+    if (json_object_get(scripts, name) != NULL)
+        json_object_set(running, name, json_object_get(scripts, name));
+}
+
+/* zoo.cfg overrides Java's options. A script may have changed since the server's start, or may not be used at all. */
+static void add_java_options(struct zoo_cfg *cfg)
+{
+    json_t *running = java_process_options(cfg->path, cfg->data_dir, cfg->unread);
+    json_t *scripts = read_scripts(cfg->path, running != NULL ? NULL : cfg->unread);
+    json_t *options = running != NULL ? running : scripts;
+    cfg->has_command_line = running != NULL;
+    if (running != NULL)
+        take_quotas_from_files(cfg, running, scripts);
     json_object_update_missing(cfg->values, options);
-    json_decref(options);
+    json_decref(running);
+    json_decref(scripts);
+}
+
+/* For the timeouts, -1 asks for the default. */
+static void mark_unreadable_numbers(struct zoo_cfg *cfg)
+{
+    static const char *const names[] = {"tickTime", "minSessionTimeout", "maxSessionTimeout", "-Djute.maxbuffer"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(zoo_cfg_text(cfg, names[i], "-1"), "-1") != 0 && zoo_cfg_number(cfg, names[i], 0) == 0)
+            json_object_set_new(cfg->values, names[i], json_null());
 }
 
 int zoo_cfg_read(const char *path, struct zoo_cfg *cfg)
 {
-    *cfg = (struct zoo_cfg){.path = path, .values = mem_check(json_object())};
-    read_java_options(cfg);
+    *cfg = (struct zoo_cfg){.path = path, .values = mem_check(json_object()), .unread = mem_check(json_array())};
     if (read_properties(path, cfg->values) != EXIT_DONE)
         return EXIT_FAILED;
     const char *dynamic = zoo_cfg_text(cfg, "dynamicConfigFile", NULL);
@@ -215,13 +243,15 @@ int zoo_cfg_read(const char *path, struct zoo_cfg *cfg)
         return fail("%s has no dataDir; is it ZooKeeper's zoo.cfg?", path);
     if (read_servers(cfg) != EXIT_DONE || find_self(cfg) != EXIT_DONE || find_client_ports(cfg) != EXIT_DONE)
         return EXIT_FAILED;
-    add_command_line(cfg);
+    add_java_options(cfg);
+    mark_unreadable_numbers(cfg);
     return EXIT_DONE;
 }
 
 void zoo_cfg_free(struct zoo_cfg *cfg)
 {
     json_decref(cfg->values);
+    json_decref(cfg->unread);
     free(cfg->servers);
     *cfg = (struct zoo_cfg){0};
 }

@@ -1,5 +1,5 @@
-/* zoo_cfg.h - the configuration of this host's ZooKeeper: zoo.cfg, its dynamic part, myid, and the Java options in the
- * scripts beside zoo.cfg and on the command line of the running server. */
+/* zoo_cfg.h - the configuration of this host's ZooKeeper: zoo.cfg, its dynamic part, myid, and the Java options of the
+ * running server. If no server runs, the options come from the scripts beside zoo.cfg. */
 #ifndef PACT_SWITCH_ZOO_CFG_H
 #define PACT_SWITCH_ZOO_CFG_H
 
@@ -7,6 +7,8 @@
 
 #include "fs/pactctl/switch/zoo_address.h"
 #include "proto/message.h"
+
+#define JAAS_PROPERTY "-Djava.security.auth.login.config"
 
 struct zoo_server {
     uint64_t id;
@@ -17,6 +19,7 @@ struct zoo_server {
 struct zoo_cfg {
     const char *path;               /* borrowed */
     json_t *values;                 /* as in properties.h */
+    json_t *unread;                 /* an array that names the sources of Java's options that cannot be read */
     const char *data_dir, *log_dir; /* borrowed from `values` */
     struct zoo_server *servers;     /* A standalone ZooKeeper has one. */
     size_t server_count, voter_count;
@@ -24,13 +27,15 @@ struct zoo_cfg {
     bool has_custom_quorums; /* Groups, weights or an oracle replace the majority. */
     struct zoo_address client, secure_client;
     bool has_command_line;   /* The running server was found. */
-    bool has_unsaved_quotas; /* Only its command line has enforceQuota. */
+    bool has_unsaved_quotas; /* The files and that server disagree on enforceQuota. */
 };
 
 /* Returns EXIT_DONE, or prints a message and returns EXIT_FAILED. Call zoo_cfg_free in either case. */
 int zoo_cfg_read(const char *path, struct zoo_cfg *cfg);
 void zoo_cfg_free(struct zoo_cfg *cfg);
 
+/* Returns whether the setting exists, and its value is not known. The functions below treat it as missing. */
+bool zoo_cfg_is_unreadable(const struct zoo_cfg *cfg, const char *name);
 /* Returns a borrowed value, or `otherwise` if the setting is missing or empty. */
 const char *zoo_cfg_text(const struct zoo_cfg *cfg, const char *name, const char *otherwise);
 /* Returns `otherwise` unless the value is a positive number. */

@@ -1,6 +1,7 @@
 #include "fs/pactctl/switch/zoo_source.h"
 
 #include <inttypes.h>
+#include <poll.h>
 
 #include "fs/pactctl/zookeeper/zk_digest.h"
 #include "fs/pactctl/zookeeper/zk_quota.h"
@@ -11,7 +12,15 @@
 
 enum { LIVE_READS = 3 }; /* The files can look damaged while ZooKeeper writes or purges them. */
 
+enum { WRITE_LAG_MS = 200 }; /* A server may apply a transaction shortly before it writes that transaction. */
+
 /* --- reading --- */
+
+/* A server begins each epoch with a zxid that no transaction has. */
+static bool is_behind_server(const struct switch_run *run, const struct zoo_source *source)
+{
+    return (uint32_t)run->served_zxid != 0 && (uint64_t)source->tree.zxid < run->served_zxid;
+}
 
 int zoo_source_read(const struct switch_run *run, struct zoo_source *source)
 {
@@ -21,7 +30,9 @@ int zoo_source_read(const struct switch_run *run, struct zoo_source *source)
     for (int left = run->is_trial ? LIVE_READS : 1; left > 0; left--) {
         zoo_source_free(source);
         is_read = zk_files_read(snapshots, logs, &source->files, &source->tree, text, sizeof text);
-        if (is_read && (source->files.warning == NULL || source->files.lacks_logs))
+        if (is_read && left > 1 && is_behind_server(run, source))
+            poll(NULL, 0, WRITE_LAG_MS);
+        else if (is_read && (source->files.warning == NULL || source->files.lacks_logs))
             break;
     }
     source->epochs = zoo_dir_epochs(&run->zoo_dirs[0], (uint64_t)source->tree.zxid);
@@ -66,6 +77,11 @@ static void check_completeness(struct switch_run *run, const struct zoo_source *
     else if (source->tree.has_cut_log)
         findings_add_named(&run->findings, DOUBT, "cut-log", "%s: the last log is cut off after zxid 0x%" PRIx64,
                            switch_log_dir(run)->path, zxid);
+    if (is_behind_server(run, source))
+        findings_add(&run->findings, WARNING,
+                     "ZooKeeper is ahead of its files, as after a deleted log: it has served zxid 0x%" PRIx64
+                     ", but the files end at 0x%" PRIx64,
+                     run->served_zxid, zxid);
     if (zxid < given_zxid && source->epochs.current <= given_zxid >> 32)
         findings_add_named(&run->findings, DOUBT, "older-files",
                            "ZooKeeper's files are older than the data that to-zookeeper has taken from %s",

@@ -8,9 +8,9 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/convert/identity.h"
-#include "replica/zk/sasl/jaas.h"
 #include "replica/zk/sasl/kerberos.h"
-#include "replica/zk/sasl/secret_file.h"
+#include "replica/zk/secrets/jaas.h"
+#include "replica/zk/secrets/secret_file.h"
 
 /* ZooKeeper's clients use these fixed names for DIGEST-MD5. */
 #define SERVICE "zookeeper"

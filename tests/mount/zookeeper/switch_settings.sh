@@ -13,12 +13,13 @@ trial_with() { # SED_SCRIPT
     printf '%s\n' 'id = 1' "data = $WORK/data-1" "ensemble = $ENSEMBLE" "$settings" | sed "$1" >"$WORK/etc/pactd.conf"
     "$PACT_BIN/pactctl" --config-dir "$WORK/etc" from-zookeeper -n "$WORK/zoo-1/zoo.cfg" "${@:2}"
 }
-accepts() { trial_with "$1" --json | jq -e '.warnings + .refusals == 0'; }
+accepts() { trial_with "$1" --json | jq -e '.warnings == 1 and .refusals == 0'; } # The warning is about the mounts.
 names() { prints 0 "$1" trial_with "$2"; }
 
 check "the printed settings pass" accepts ''
 check "so do other spellings and limits" accepts 's/= yes/= true/; s/host,realm/realm, host/; s/60000$/90000/'
 check "authentication that is switched off" names 'lacks zookeeper-require-auth = yes' 's/auth = yes/auth = no/'
+check "a lower limit for writes" names 'but ZooKeeper takes writes of 1048575 bytes' 's/max-write = .*/max-write = 64K/'
 check "other names of principals" names 'lacks zookeeper-sasl-remove = host,realm' 's/host,realm/realm/'
 for script in '/back\|await/s/yes/no/' '/back\|await/d'; do
     check "no way back: $script" names "could serve an empty tree on ZooKeeper's port" "$script"

@@ -4,7 +4,7 @@
  *     file    = { NAME "{" { module } "}" ";" }
  *     module  = CLASS FLAG { KEY "=" VALUE } ";"
  */
-#include "replica/zk/sasl/jaas.h"
+#include "replica/zk/secrets/jaas.h"
 
 #include <strings.h>
 
@@ -230,6 +230,7 @@ bool jaas_parse(const char *text, struct jaas *jaas, char *why, size_t why_len)
         snprintf(why, why_len, "line %zu: %s", line, wrong);
     else if (!found)
         snprintf(why, why_len, "the file has no section \"Server\"");
+    jaas->lacks_section = !found && !wrong;
     return found && !wrong;
 }
 

@@ -1,4 +1,4 @@
-#include "replica/zk/sasl/secret_file.h"
+#include "replica/zk/secrets/secret_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

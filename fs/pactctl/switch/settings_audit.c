@@ -1,0 +1,80 @@
+#include "fs/pactctl/switch/settings_audit.h"
+
+#include "fs/pactctl/switch/zoo_settings.h"
+
+#define ADMIN_SERVER "admin.enableServer"
+
+static bool name_begins_with(const char *name, const char *prefix)
+{
+    return bytes_begin_with(bytes_of_text(name), prefix);
+}
+
+/* The other properties belong to Java and to libraries. */
+static bool belongs_to_zookeeper(const char *name)
+{
+    return !name_begins_with(name, "-D") || name_begins_with(name, "-Djute.") || name_begins_with(name, "-Dznode.");
+}
+
+static const char *shown_name(const char *name)
+{
+    return name_begins_with(name, "-D") ? name + strlen("-D") : name;
+}
+
+static enum finding kind_of_loss(const struct switch_run *run, const struct zoo_setting *setting)
+{
+    const bool lacks_jaas = setting->needs_jaas && json_object_get(run->cfg.values, JAAS_PROPERTY) == NULL;
+    return setting->is_vital && !lacks_jaas ? DOUBT : WARNING;
+}
+
+/* An operator who has set the target needs nothing from the value. */
+static void report_unreadable(struct switch_run *run, const struct zoo_setting *setting, const char *name)
+{
+    char own[PATH_MAX];
+    const bool is_replaced = setting->target != NULL && switch_read_own_setting(run, setting->target, own);
+    const enum finding kind = is_replaced ? WARNING : kind_of_loss(run, setting);
+    if (setting->target != NULL)
+        findings_add_named(&run->findings, kind, name, "the value of %s cannot be read, so %s must be set by hand",
+                           name, setting->target);
+    else if (setting->reason != NULL)
+        findings_add_named(&run->findings, kind, name, "the value of %s cannot be read; %s", name, setting->reason);
+    else
+        findings_add_named(&run->findings, kind, name, "the value of %s cannot be read; set it in %s", name,
+                           run->cfg.path);
+}
+
+static void report_lost(struct switch_run *run, const struct zoo_setting *setting, const char *name, const char *value)
+{
+    const bool is_secret = strcasestr(name, "password") != NULL;
+    findings_add_named(&run->findings, kind_of_loss(run, setting), name, "%s=%s: %s", name, is_secret ? "..." : value,
+                       setting->reason);
+}
+
+/* `value` is NULL if it cannot be read. The value of an unknown setting is not shown, because it may be a secret. */
+static void audit_setting(struct switch_run *run, const char *name, const char *value)
+{
+    const struct zoo_setting *setting = zoo_setting_find(name);
+    if (setting == NULL) {
+        if (belongs_to_zookeeper(name))
+            findings_add(&run->findings, WARNING, "%s: this setting is unknown, and is not carried over",
+                         shown_name(name));
+        return;
+    }
+    if (setting->fate == FATE_HARMLESS || (setting->needs_tls && run->cfg.secure_client.port == 0))
+        return;
+    if (value == NULL)
+        report_unreadable(run, setting, shown_name(name));
+    else if (setting->fate == FATE_LOST && *value != '\0' && !zoo_setting_is_neutral(setting, value))
+        report_lost(run, setting, shown_name(name), value);
+}
+
+void settings_audit(struct switch_run *run, enum zoo_release release)
+{
+    json_t *values = run->cfg.values;
+    for (size_t i = 0; i < json_array_size(run->cfg.unread); i++)
+        findings_add(&run->findings, WARNING, "Java's options are not considered in %s",
+                     json_string_value(json_array_get(run->cfg.unread, i)));
+    for (void *at = json_object_iter(values); at != NULL; at = json_object_iter_next(values, at))
+        audit_setting(run, json_object_iter_key(at), json_string_value(json_object_iter_value(at)));
+    if (json_object_get(values, ADMIN_SERVER) == NULL && release != ZOO_RELEASE_BELOW_3_5)
+        audit_setting(run, ADMIN_SERVER, "true"); /* ZooKeeper's default */
+}
