@@ -22,13 +22,23 @@ static bool has_unconverted_member(const struct message_status *status)
     return false;
 }
 
-/* A replica that is neither converted nor serving belongs to an ensemble that has begun. */
+static bool reaches_majority(const struct message_status *status)
+{
+    size_t voters = 0, reached = 0;
+    for (size_t i = 0; i < status->member_count; i++) {
+        voters += !status->members[i].without_vote;
+        reached += !status->members[i].without_vote && status->members[i].reachable;
+    }
+    return reached > voters / 2;
+}
+
+/* If nobody counts as converted, the ensemble has begun earlier, and a majority is enough. */
 static enum cluster_stage stage_of_status(const struct message_status *status)
 {
     const size_t converted = status_count_converted(status);
     if (status->leader != 0)
         return CLUSTER_SERVING;
-    if (converted == 0 || converted == status->member_count)
+    if (converted == 0 ? reaches_majority(status) : converted == status->member_count)
         return CLUSTER_ELECTING;
     return has_unconverted_member(status) ? CLUSTER_UNCONVERTED : CLUSTER_UNREACHABLE;
 }
@@ -38,7 +48,7 @@ static void note_cluster_status(struct switch_cluster *cluster, const struct mes
     *cluster = (struct switch_cluster){
         .stage = stage_of_status(status), .znodes = status->nodes, .sessions = status->sessions};
     FILE *text = mem_check(fmemopen(cluster->text, sizeof cluster->text - 1, "w"));
-    if (cluster->stage != CLUSTER_ELECTING)
+    if (cluster->stage != CLUSTER_ELECTING && status_count_converted(status) > 0)
         status_print_switch(text, status);
     else if (status->notice.len > 0)
         fwrite(status->notice.at, 1, status->notice.len, text);

@@ -27,11 +27,15 @@ static enum finding kind_of_loss(const struct switch_run *run, const struct zoo_
 }
 
 /* An operator who has set the target needs nothing from the value. */
-static void report_unreadable(struct switch_run *run, const struct zoo_setting *setting, const char *name)
+static bool is_replaced(const struct switch_run *run, const struct zoo_setting *setting)
 {
     char own[PATH_MAX];
-    const bool is_replaced = setting->target != NULL && switch_read_own_setting(run, setting->target, own);
-    const enum finding kind = is_replaced ? WARNING : kind_of_loss(run, setting);
+    return setting->target != NULL && switch_read_own_setting(run, setting->target, own);
+}
+
+static void report_unreadable(struct switch_run *run, const struct zoo_setting *setting, const char *name)
+{
+    const enum finding kind = is_replaced(run, setting) ? WARNING : kind_of_loss(run, setting);
     if (setting->target != NULL)
         findings_add_named(&run->findings, kind, name, "the value of %s cannot be read, so %s must be set by hand",
                            name, setting->target);
@@ -67,14 +71,30 @@ static void audit_setting(struct switch_run *run, const char *name, const char *
         report_lost(run, setting, shown_name(name), value);
 }
 
+/* Without --unit, the conversion runs when ZooKeeper has stopped. A refusal must not come as a surprise then. */
+static void audit_script_option(struct switch_run *run, const char *name, const json_t *value)
+{
+    const struct zoo_setting *setting = zoo_setting_find(name);
+    if (setting == NULL || kind_of_loss(run, setting) != DOUBT || is_replaced(run, setting) ||
+        json_equal(value, json_object_get(run->cfg.values, name)))
+        return;
+    if (json_is_null(value) || !zoo_setting_is_neutral(setting, json_string_value(value)))
+        findings_add(&run->findings, WARNING,
+                     "the scripts and the running server differ in %s; the scripts count once that server has stopped",
+                     shown_name(name));
+}
+
 void settings_audit(struct switch_run *run, enum zoo_release release)
 {
-    json_t *values = run->cfg.values;
+    json_t *values = run->cfg.values, *scripts = run->cfg.scripts;
     for (size_t i = 0; i < json_array_size(run->cfg.unread); i++)
         findings_add(&run->findings, WARNING, "Java's options are not considered in %s",
                      json_string_value(json_array_get(run->cfg.unread, i)));
     for (void *at = json_object_iter(values); at != NULL; at = json_object_iter_next(values, at))
         audit_setting(run, json_object_iter_key(at), json_string_value(json_object_iter_value(at)));
+    if (run->cfg.has_command_line && run->zookeeper_unit == NULL)
+        for (void *at = json_object_iter(scripts); at != NULL; at = json_object_iter_next(scripts, at))
+            audit_script_option(run, json_object_iter_key(at), json_object_iter_value(at));
     if (json_object_get(values, ADMIN_SERVER) == NULL && release != ZOO_RELEASE_BELOW_3_5)
         audit_setting(run, ADMIN_SERVER, "true"); /* ZooKeeper's default */
 }

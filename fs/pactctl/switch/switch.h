@@ -48,8 +48,8 @@ struct switch_figures {
 enum cluster_stage {
     CLUSTER_UNKNOWN,     /* The replica has not answered, or was not asked. */
     CLUSTER_UNCONVERTED, /* A member runs with its former data. */
-    CLUSTER_UNREACHABLE, /* The members that are not known to be converted do not answer. */
-    CLUSTER_ELECTING,    /* All members are converted, and none leads. */
+    CLUSTER_UNREACHABLE, /* A member that the cluster needs does not answer. */
+    CLUSTER_ELECTING,    /* The cluster has the members that it needs, and none leads. */
     CLUSTER_SERVING,
 };
 

@@ -215,9 +215,11 @@ static void add_java_options(struct zoo_cfg *cfg)
     cfg->has_command_line = running != NULL;
     if (running != NULL)
         take_quotas_from_files(cfg, running, scripts);
+    for (void *at = json_object_iter(cfg->values); at != NULL; at = json_object_iter_next(cfg->values, at))
+        json_object_del(scripts, json_object_iter_key(at));
     json_object_update_missing(cfg->values, options);
     json_decref(running);
-    json_decref(scripts);
+    cfg->scripts = scripts;
 }
 
 /* For the timeouts, -1 asks for the default. */
@@ -252,6 +254,7 @@ void zoo_cfg_free(struct zoo_cfg *cfg)
 {
     json_decref(cfg->values);
     json_decref(cfg->unread);
+    json_decref(cfg->scripts);
     free(cfg->servers);
     *cfg = (struct zoo_cfg){0};
 }

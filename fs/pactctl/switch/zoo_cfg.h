@@ -17,9 +17,10 @@ struct zoo_server {
 };
 
 struct zoo_cfg {
-    const char *path;               /* borrowed */
-    json_t *values;                 /* as in properties.h */
-    json_t *unread;                 /* an array that names the sources of Java's options that cannot be read */
+    const char *path; /* borrowed */
+    json_t *values;   /* as in properties.h */
+    json_t *scripts;  /* the scripts' options that zoo.cfg does not override; they count unless a server runs */
+    json_t *unread;   /* an array that names the sources of Java's options that cannot be read */
     const char *data_dir, *log_dir; /* borrowed from `values` */
     struct zoo_server *servers;     /* A standalone ZooKeeper has one. */
     size_t server_count, voter_count;

@@ -60,6 +60,7 @@ echo "# the running server"
 script_has 'JVMFLAGS="-Djute.maxbuffer=2048 -Dzookeeper.superUser=old -Dzookeeper.skipACL=yes"'
 run_server -Djute.maxbuffer=4096 $class "$cfg"
 check "its value wins, and the script's other options do not count" says 0 'zookeeper-max-write = 4096'
+check "but what they would refuse after the stop is named" says 0 'the scripts and the running server differ in skipACL'
 WRAPPER=(env JAVA_TOOL_OPTIONS=-Djute.maxbuffer=8192)
 run_server $class "$cfg"
 check "its environment counts" says 0 'zookeeper-max-write = 8192'
