@@ -1,6 +1,7 @@
 /* lock_random SEED STEPS LOCAL FILE... - a random sequence of fcntl locks by as many processes as FILEs are named (one
  * file, through mounts perhaps), each step also on LOCAL, a file of a local filesystem. What the two say must agree: a
- * lock got or refused, F_GETLK's answer, what a close releases. Prints how many steps of each kind agreed. */
+ * lock got or refused, F_GETLK's answer, what a close releases. Prints how many steps of each kind agreed.
+ * A FILE can name the host of its process: see separate_hosts.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,6 +9,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "tests/mount/support/separate_hosts.h"
 
 enum { PROCESSES_MAX = 8, RANGE = 24 /* bytes in play */ };
 enum kind { SET, GET, CLOSE, KINDS };
@@ -74,13 +77,13 @@ static void start(struct worker *worker, const char *local)
     int steps[2], answers[2];
     if (pipe2(steps, O_CLOEXEC) || pipe2(answers, O_CLOEXEC))
         die("pipe");
-    worker->pid = fork();
+    worker->pid = fork_on_host(worker->path);
     if (worker->pid < 0)
         die("fork");
     if (!worker->pid) {
         close(steps[1]);
         close(answers[0]);
-        work(local, worker->path, steps[0], answers[1]);
+        work(local, path_without_host(worker->path), steps[0], answers[1]);
     }
     close(steps[0]);
     close(answers[1]);
