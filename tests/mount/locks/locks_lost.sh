@@ -2,19 +2,20 @@
 # Locks in an ensemble: they outlive the leader, a wait outlives an outage, and a host that falls silent loses what it
 # held, knows that it did, and never writes under it again.
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 start_ensemble 3
-for i in 1 2 3; do start_mount_on "$i" "$WORK/m$i" -o session_timeout=120s; done
+for i in 1 2 3; do new_host "m$i" && mount_on_replica "m$i" "$i" -o session_timeout=120s; done
 m1=$WORK/m1 m2=$WORK/m2 m3=$WORK/m3
-ways() { "$PACT_TESTS/lock_ways" "$@"; }
 lines() { [[ $(grep -c -- "$2" "$m3/.pact/locks") == "$1" ]]; }
 token() { getfattr --absolute-names --only-values -n user.pact.lock_zxid "$1"; }
 declare -A HELD_BY=()
-hold_flock() { # NAME FILE [OPTION...]: holds it, or waits, until let_go NAME
+hold_flock() { # NAME HOST FILE: holds it, or waits, until let_go NAME
     rm -f "$WORK/$1" "$WORK/$1.in"
     mkfifo "$WORK/$1.in"
-    setsid flock "${@:3}" "$2" sh -c 'echo locked; exec cat' < <(exec cat "$WORK/$1.in") >"$WORK/$1" 2>&1 &
-    HELD_BY[$1]=$!
+    spawn "$2" flock "$WORK/$2/$3" sh -c 'echo locked; exec cat' < <(exec cat "$WORK/$1.in") >"$WORK/$1" 2>&1
+    HELD_BY[$1]=$SPAWNED
 }
 let_go() {
     : >"$WORK/$1.in"
@@ -23,9 +24,9 @@ let_go() {
 got() { grep -q locked "$WORK/$1"; }
 
 echo "# the leader dies"
-hold_flock holder "$m1/l"
+hold_flock holder m1 l
 check "one holds" eventually got holder
-hold_flock waiter "$m2/l"
+hold_flock waiter m2 l
 check "another waits" eventually lines 1 '^l flock exclusive waits'
 before=$(token "$m3/l")
 dead=$(leader)
@@ -42,11 +43,11 @@ eventually all_follow
 
 echo "# leaders die under a counter"
 rounds=$(repeated 200)
-echo 000000000 >"$m1/n"
+on m1 tee "$m1/n" <<<000000000 >/dev/null
 sync "$m2" "$m3"
 pids=()
 for ((i = 0; i < 12; i++)); do
-    ways count "$WORK/m$((i % 3 + 1))/n" "$rounds" flock &
+    on "m$((i % 3 + 1))" "$PACT_TESTS/lock_ways" count "$WORK/m$((i % 3 + 1))/n" "$rounds" flock &
     pids+=($!)
 done
 for _ in 1 2; do
@@ -65,15 +66,15 @@ check "the counter is exact: $((12 * rounds))" test "$((10#$(<"$m3/n")))" == $((
 check "nothing is left" test ! -s "$m3/.pact/locks"
 
 echo "# no quorum"
-hold_flock holder "$m1/l"
+hold_flock holder m1 l
 eventually got holder
-hold_flock waiter "$m2/l"
+hold_flock waiter m2 l
 eventually lines 1 waits
 lead=$(leader)
 gone=()
 for i in 1 2 3; do [[ $i == "$lead" ]] || gone+=("$i"); done
 for i in "${gone[@]}"; do kill_replica "$i"; done
-refused() { [[ $(flock -n "$m3/other" true 2>&1) == *Read-only* ]]; }
+refused() { [[ $(on m3 flock -n "$m3/other" true 2>&1) == *Read-only* ]]; }
 check "new locks are refused: EROFS" eventually refused
 let_go holder # the close is not lost
 check "the waiter waits" not got waiter
@@ -83,11 +84,8 @@ let_go waiter
 
 echo "# a host falls silent"
 stop_mount "$m1"
-# In the background, as no child of this shell: bash cannot have one stopped.
-"$PACT_BIN/pactfs" "$SERVERS" "$m1" -o session_timeout=2s || fail "the mount does not start"
-daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $m1 -o session_timeout=2s")
-trap 'kill -9 "$daemon"; umount -l "$m1"; cleanup' EXIT
-echo old >"$m1/data"
+mount_on m1 -o session_timeout=2s
+on m1 tee "$m1/data" <<<old >/dev/null
 mkfifo "$WORK/commands"
 # The holder forks nothing: a child would hang closing its copies while the mount stands.
 cat >"$WORK/holder.py" <<END
@@ -106,9 +104,9 @@ for line in sys.stdin:
     print(what({"write": lambda: os.pwrite(f, b"NEW", 0), "lock": lambda: fcntl.flock(f, fcntl.LOCK_SH),
                 "read": lambda: os.pread(r, 3, 0), "other": lambda: open("$m1/other-file", "w")}[line.strip()]), flush=True)
 END
-setsid python3 "$WORK/holder.py" <"$WORK/commands" >"$WORK/lost" 2>&1 &
-python=$!
-exec 9>"$WORK/commands"
+exec 9<>"$WORK/commands"
+spawn m1 python3 "$WORK/holder.py" <"$WORK/commands" >"$WORK/lost" 2>&1
+python=$PROGRAM_PID
 asked=0
 holder() { # OUTCOME COMMAND
     asked=$((asked + 1))
@@ -116,19 +114,19 @@ holder() { # OUTCOME COMMAND
     eventually eval "((\$(wc -l <'$WORK/lost') == asked + 1))" && [[ $(tail -1 "$WORK/lost") == "$1" ]]
 }
 check "it holds a lock" eventually grep -q locked "$WORK/lost"
-setsid flock "$m1/l2" sleep 1000 &
-sleeper=$!
+spawn m1 flock "$m1/l2" sleep 1000
+sleeper=$PROGRAM_PID
 check "and another" eventually lines 1 '^l2 flock exclusive holds'
-hold_flock there "$m2/l2"
+hold_flock there m2 l2
 eventually lines 1 waits
-hold_flock here "$m1/l2"
+hold_flock here m1 l2
 eventually lines 2 waits
 before=$(token "$m3/data")
-freeze "$(worker_of "$daemon")"
-check "another host gets the lock when the session is over" flock -w 60 "$m2/data" sh -c "getfattr --absolute-names --only-values -n user.pact.lock_zxid $m2/data >$WORK/after; echo theirs >$m2/data"
+freeze "$(worker_on m1)"
+check "another host gets the lock when the session is over" on m2 flock -w 60 "$m2/data" sh -c "getfattr --absolute-names --only-values -n user.pact.lock_zxid $m2/data >$WORK/after; echo theirs >$m2/data"
 check "with a larger token" test "$(<"$WORK/after")" -gt "$before"
 check "its waiter, too" eventually got there
-kill -CONT "$(worker_of "$daemon")"
+kill -CONT "$(worker_on m1)"
 check "whoever waited on the silent host is told: ESTALE" eventually grep -q 'Stale file handle' "$WORK/here"
 check "the previous holder cannot write" holder 'Stale file handle' write
 check "nor lock again" holder 'Stale file handle' lock
@@ -138,12 +136,11 @@ check "the file is the next holder's" test "$(<"$m3/data")" == theirs
 let_go there
 let_go here
 kill "$python"
-wait "$python" 2>/dev/null
-check "others on that mount lock as before" eventually flock -n "$m1/data" true
+eventually has_exited "$python"
+check "others on that mount lock as before" eventually on m1 flock -n "$m1/data" true
 kill "$(pgrep -P "$sleeper")"
 umount -l "$m1"
-check "it ends" eventually has_exited "$daemon"
-trap cleanup EXIT
+check "it ends" eventually has_exited "$(mount_pid "$m1")"
 stop_mount "$m2"
 stop_mount "$m3"
 stop_ensemble
