@@ -2,14 +2,24 @@
 # pactctl lock runs one command at a time in the whole cluster, in the order of the requests. flock on a mount competes
 # for the same lock. A command never outlives its lock.
 . "$(dirname "$0")/../support/pactctl.common"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 start_pactd
 start_mount "$WORK/mnt"
 mnt=$WORK/mnt
+hosts=(a b c)
+for host in "${hosts[@]}"; do boot_host "$host"; done
+ctl_on() { on "$1" "$PACT_BIN/pactctl" -s "$SERVERS" "${@:2}"; } # HOST ARGUMENT...
 
 # begin ARGUMENT...: pactctl lock in the background; sets PID
 begin() {
     "$PACT_BIN/pactctl" -s "$SERVERS" lock "$@" &
     PID=$!
+}
+# begin_on HOST ARGUMENT...: the same on another host; PID is for `wait`, and PROGRAM_PID for `kill`
+begin_on() {
+    spawn "$1" "$PACT_BIN/pactctl" -s "$SERVERS" lock "${@:2}"
+    PID=$SPAWNED
 }
 # ends STATUS PID
 ends() {
@@ -63,42 +73,49 @@ kill -CONT "$(worker_of "$(mount_pid "$mnt")")"
 
 echo "# with flock on a mount"
 mkfifo "$WORK/go"
-begin /l sh -c "cat '$WORK/go'"
+begin_on a /l sh -c "cat '$WORK/go'"
 check "pactctl holds it" eventually holding 1
-check "  locks tells who: the command's name, and pactctl's pid" grep -q " $PID .* sh  */l\$" <(ctl locks)
-check "  flock does not get it" not flock -n "$mnt/l" true
-status_is 1 ctl lock -n /l true
+check "  locks tells who: the command's name, and pactctl's pid" grep -q " a  *$(inner_pid "$PROGRAM_PID") .* sh  */l\$" <(ctl locks)
+check "  flock does not get it" not on b flock -n "$WORK/b/l" true
+status_is 1 ctl_on c lock -n /l true
 check "  and says nothing" test ! -s "$WORK/out"
-status_is 75 ctl lock -n -E 75 /l true
-status_is 0 ctl lock -n -E 0 /l false
-status_is 1 ctl lock -w 0.2 /l true
-status_is 1 ctl lock -w 0 /l true
-status_is 1 ctl lock -sn /l true
+status_is 75 ctl_on c lock -n -E 75 /l true
+status_is 0 ctl_on c lock -n -E 0 /l false
+status_is 1 ctl_on c lock -w 0.2 /l true
+status_is 1 ctl_on c lock -w 0 /l true
+status_is 1 ctl_on c lock -sn /l true
 echo >"$WORK/go"
 ends 0 "$PID"
-check "  flock gets it" flock -n "$mnt/l" true
-exec 8<"$mnt/l"
-flock 8
-check "flock has it: pactctl does not get it" not ctl lock -n /l true
-begin /l true
+check "  flock gets it" on b flock -n "$WORK/b/l" true
+b_holds() { ctl locks | grep -qE "$1 +holds +b "; }
+# The script takes its next step at each line from the FIFO.
+# shellcheck disable=SC2016
+spawn b sh -c 'exec 7<>"$0" 8<"$1"; flock 8; read -r _ <&7; flock -u 8; read -r _ <&7; flock -s 8; read -r _ <&7' "$WORK/go" "$WORK/b/l"
+script=$SPAWNED
+eventually b_holds exclusive
+check "flock has it: pactctl does not get it" not ctl_on c lock -n /l true
+begin_on a /l true
 check "  it waits" eventually waiting 1
-flock -u 8
+echo >"$WORK/go"
 ends 0 "$PID"
-flock -s 8
-check "shared, by both" ctl lock -sn /l true
-check "  not exclusively" not ctl lock -n /l true
-exec 8<&-
+echo >"$WORK/go"
+eventually b_holds shared
+check "shared, by both" ctl_on c lock -sn /l true
+check "  not exclusively" not ctl_on c lock -n /l true
+echo >"$WORK/go"
+wait "$script"
+eventually holding 0
 
 echo "# first come, first served"
-begin /l sh -c "cat '$WORK/go'"
+begin_on a /l sh -c "cat '$WORK/go'"
 pids=("$PID")
 for i in 1 2 3 4; do
     eventually waiting $((i - 1))
-    begin /l sh -c "echo $i >>'$WORK/order'"
-    pids+=("$PID")
+    begin_on "${hosts[i % 3]}" /l sh -c "echo $i >>'$WORK/order'"
+    pids+=("$PID") programs[i]=$PROGRAM_PID
 done
 eventually waiting 4
-kill "${pids[2]}"
+kill "${programs[2]}"
 ends 143 "${pids[2]}"
 check "one that is ended gives up its place" waiting 3
 echo >"$WORK/go"
@@ -106,10 +123,10 @@ for i in 0 1 3 4; do wait "${pids[i]}"; done
 gives "the others come in order" $'1\n3\n4' cat "$WORK/order"
 
 echo "# the file is replaced while somebody waits for it"
-begin /l sh -c "cat '$WORK/go'"
+begin_on a /l sh -c "cat '$WORK/go'"
 first=$PID
 eventually holding 1
-begin /l sh -c "cat '$WORK/go'"
+begin_on b /l sh -c "cat '$WORK/go'"
 eventually waiting 1
 ctl rm /l
 ctl create /l new >/dev/null
@@ -132,7 +149,7 @@ kill_hard "$PID"
 check "pactctl is killed: the command ends, too" eventually has_exited "$child"
 
 echo "# the session is lost"
-check "the lock of the killed one goes with its session" ctl lock -w 60 /l true
+check "the lock of the killed one goes with its session" ctl_on a lock -w 60 /l true
 # This command ignores SIGTERM, and has started a child.
 begin /l sh -c "trap '' TERM; sleep 1000 & echo \$\$ \$! >'$WORK/go'; wait; sleep 1000" 2>"$WORK/lost"
 read -r child grandchild <"$WORK/go"
@@ -142,7 +159,7 @@ kill -CONT "$PACTD_PID"
 check "  it says why" grep -qx 'pactctl: /l: the session was lost: sh is ended' "$WORK/lost"
 check "  the command has ended" has_exited "$child"
 check "  with all that it had started" has_exited "$grandchild"
-check "the next one gets the lock" ctl lock -w 60 /l true
+check "the next one gets the lock" ctl_on a lock -w 60 /l true
 stop_mount "$mnt"
 stop_pactd
 exits 1 "no replica can be reached" timeout 60 "$PACT_BIN/pactctl" -s "$SERVERS" lock /l true
