@@ -2,15 +2,19 @@
 # With pactctl elect, exactly one candidate leads, and others can read which one. When the leader ends, the next
 # candidate takes over.
 . "$(dirname "$0")/../support/pactctl.common"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 start_ensemble 3
 
-# stand NAME ARGUMENT...: stands for election in the background; the command says so in $WORK/led; sets PID
+# stand NAME ARGUMENT...: stands for election on a new host of that name; the command says so in $WORK/led.
+# Sets PID for `wait`, and PROGRAM_PID for `kill`.
 mkfifo "$WORK/go"
 stand() {
     local name=$1
     shift
-    "$PACT_BIN/pactctl" -s "$SERVERS" elect "$@" sh -c "echo $name >>'$WORK/led'; cat '$WORK/go'" 2>"$WORK/$name.said" &
-    PID=$!
+    new_host "$name"
+    spawn "$name" "$PACT_BIN/pactctl" -s "$SERVERS" elect "$@" sh -c "echo $name >>'$WORK/led'; cat '$WORK/go'" 2>"$WORK/$name.said"
+    PID=$SPAWNED
 }
 ends() {
     local got=0
@@ -20,36 +24,35 @@ ends() {
 candidates() { [[ $(ctl ls /jobs/leader 2>/dev/null | wc -l) == "$1" ]]; }
 led() { [[ $(<"$WORK/led") == "$1" ]]; }
 touch "$WORK/led"
-host=$(hostname)
 
 stand a /jobs/leader
 a=$PID
 check "the first one leads" eventually led a
-gives "its entry is named by number and host" "0000000000-$host" ctl ls /jobs/leader
-gives "  and says who it is" "$host" ctl get "/jobs/leader/0000000000-$host"
+gives "its entry is named by number and host" "0000000000-a" ctl ls /jobs/leader
+gives "  and says who it is" a ctl get "/jobs/leader/0000000000-a"
 stand b -d 10.0.0.2:80 /jobs/leader
 b=$PID
 eventually candidates 2
 stand c /jobs/leader
-c=$PID
+c=$PID c_program=$PROGRAM_PID
 eventually candidates 3
-gives "others wait, with data of their own" 10.0.0.2:80 ctl get "/jobs/leader/0000000001-$host"
+gives "others wait, with data of their own" 10.0.0.2:80 ctl get "/jobs/leader/0000000001-b"
 ctl create /jobs/leader/0000000000-notes x >/dev/null
 ctl create /jobs/leader/about x >/dev/null
 check "nobody else leads" led a
 echo >"$WORK/go"
 ends 0 "$a"
 check "its command ends: the next one leads" eventually led $'a\nb'
-check "  its entry is gone" not ctl stat "/jobs/leader/0000000000-$host"
+check "  its entry is gone" not ctl stat "/jobs/leader/0000000000-a"
 
 echo "# who waits is ended; who leads loses its entry"
 stand d /jobs/leader
-d=$PID
+d=$PID d_program=$PROGRAM_PID
 eventually candidates 5
-kill "$c"
+kill "$c_program"
 ends 143 "$c"
 check "its entry goes" eventually candidates 4
-ctl rm "/jobs/leader/0000000001-$host"
+ctl rm "/jobs/leader/0000000001-b"
 ends 1 "$b"
 check "  it says why" grep -qx 'pactctl: /jobs/leader: it was taken away: sh is ended' "$WORK/b.said"
 check "the next one leads" eventually led $'a\nb\nd'
@@ -58,9 +61,9 @@ echo "# the leader's host is silent"
 stand e /jobs/leader
 e=$PID
 eventually candidates 4
-kill -STOP "$d"
+kill -STOP "$d_program"
 check "another one leads when its session ends" eventually led $'a\nb\nd\ne'
-kill -CONT "$d"
+kill -CONT "$d_program" "$d" # nsenter has stopped with its child.
 ends 1 "$d"
 check "  and it learns that" grep -q 'the session was lost' "$WORK/d.said"
 
@@ -73,7 +76,7 @@ ends 0 "$e"
 
 echo "# the rest"
 # shellcheck disable=SC2016  # for the command's shell
-gives "the command knows its entry" "/one/0000000000-$host" ctl elect /one sh -c 'echo $PACTFS_ENTRY'
+gives "the command knows its entry" "/one/0000000000-$(hostname)" ctl elect /one sh -c 'echo $PACTFS_ENTRY'
 status_is 7 ctl elect /one sh -c 'exit 7'
 exits 127 "nowhere: No such file" ctl elect /one nowhere
 exits 2 "elect takes a path and a command" ctl elect /one
