@@ -1,6 +1,7 @@
 #!/bin/bash
 # The scripts of release 1.3.0 and today's program share locks, queues, barriers, registries and generated files.
 # shellcheck disable=SC2016  # The inner shells expand these variables.
+SEPARATE_HOSTS=1
 # shellcheck source=tests/mount/operations/recipes.common
 . "$(dirname "$0")/recipes.common"
 git -C "$recipes/.." archive e51a106b examples 2>/dev/null | tar -x -C "$WORK" 2>/dev/null || skip "this clone does not reach back to 1.3.0"
@@ -12,7 +13,7 @@ new() { on "$@"; }
 for row in 'queue-lock @/lock' 'shared-lock @/shared write' 'semaphore @/semaphore 1' 'leader-election @/leader'; do
     read -ra words <<<"$row"
     pids=()
-    mkdir -p "${words[1]/@/$a}/{seq}-write-first"
+    on_host 0 mkdir -p "${words[1]/@/$a}/{seq}-write-first"
     for contender in old:0 new:0 old:0 new:1 new:0 old:1 new:1 old:1; do
         "${contender%:*}" "${contender#*:}" "${words[@]}" sh -c 'echo "$1 $TOKEN" >>"$0"; sync "$2"; echo "$1 $TOKEN" >>"$0"' \
             "${words[0]}" ${#pids[@]} @ &
@@ -20,7 +21,7 @@ for row in 'queue-lock @/lock' 'shared-lock @/shared write' 'semaphore @/semapho
         eventually holders "${words[1]#@/}" $((${#pids[@]} + 1)) || fail "$contender does not wait"
     done
     check "$row: all places have one form" lines <(printf '%s\n' "${words[1]/@/$a}"/* | sed -E '1d; s/[0-9a-f]+/x/g' | uniq) 1
-    rmdir "${words[1]/@/$a}"/*-first
+    on_host 0 rmdir "${words[1]/@/$a}"/*-first
     check "  all have their turns" wait_all "${pids[@]}"
     check "  alone and in order" diff <(uniq "${words[0]}" | cut -d ' ' -f 1) <(seq 0 7)
 done
@@ -35,9 +36,9 @@ for pair in old:new new:old; do
     check "a worker claims the first item" eventually holds "$one.first" 3
     $other 1 work-queue "@/$one/queue" work cat >"$one.rest" &
     check "the other worker takes the rest" eventually holds "$one.rest" $'2\n1'
-    kill $worker
+    term_recipe $worker
     check "  and the item of a dead worker" eventually lines "$one.rest" 3
-    kill $!
+    term_recipe $!
 
     ($one 0 barrier "@/$one/barrier" raise)
     $other 1 barrier "@/$one/barrier" wait &
