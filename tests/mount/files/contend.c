@@ -1,11 +1,11 @@
 /* contend flock|queue ROUNDS MNT...: ten processes on each mount take turns at one lock until ROUNDS turns are done, by
- * flock on MNT/lock or by directories '{seq}{owner=PID}-PID' in MNT/queue of which each waits for the one before its
+ * flock on MNT/lock or by directories '{seq}{owner=PID}-ID' in MNT/queue of which each waits for the one before its
  * own. Every now and then the one that has the lock is killed with -9, and another takes its place.
  *
  * In its turn each adds one to the number in MNT/counter. What must be there is kept in shared memory, which only the
  * holder of the lock writes: the number must be the last one written (or, after a kill midway, the one that was being
  * written), the fencing tokens, or numbers in the queue, must grow, and nobody else may be at it. Prints what was done;
- * ends with 1 and says what was wrong. */
+ * ends with 1 and says what was wrong. A MNT can name the host of its processes: see separate_hosts.h. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -26,16 +26,20 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "tests/mount/support/separate_hosts.h"
+
 enum { EACH_MOUNT = 10, WORKERS_MAX = 100, KILL_EVERY = 50, LINE = 64 };
 
 static struct shared {
     _Atomic uint64_t turns, wrong;
-    _Atomic pid_t holder, doomed; /* who has the lock; who is to be killed in its turn */
+    _Atomic uint64_t holder, doomed; /* IDs: who has the lock; who is to be killed in its turn */
     uint64_t last, pending, token;
 } * shared;
 
 static const char *mount;
 static uint64_t rounds;
+/* The ID of this worker, or in the parent of the latest one. Workers on different hosts can have the same pid. */
+static uint64_t worker_id;
 
 static void wrong(const char *what, uint64_t is, uint64_t should)
 {
@@ -76,7 +80,7 @@ static bool write_number(int fd, uint64_t number)
 /* Dies with the lock, if this is the one that is to. */
 static void die_if_doomed(void)
 {
-    if (atomic_load(&shared->doomed) != getpid())
+    if (atomic_load(&shared->doomed) != worker_id)
         return;
     atomic_store(&shared->holder, 0);
     raise(SIGKILL);
@@ -86,9 +90,9 @@ static void die_if_doomed(void)
 static void take_turn(int counter, uint64_t token)
 {
     uint64_t number;
-    pid_t before = atomic_exchange(&shared->holder, getpid());
+    uint64_t before = atomic_exchange(&shared->holder, worker_id);
     if (before)
-        wrong("another one has it", (uint64_t)before, 0);
+        wrong("another one has it", before, 0);
     if (token <= shared->token)
         wrong("the token has not grown", token, shared->token);
     shared->token = token;
@@ -174,7 +178,7 @@ static void wait_for(const char *name)
 static void turn_by_queue(uint64_t me, int counter)
 {
     char place[256], before[256], name[sizeof place + 8];
-    snprintf(name, sizeof name, "queue/{seq}{owner=%" PRIu64 "}-%" PRIu64, me, me);
+    snprintf(name, sizeof name, "queue/{seq}{owner=%d}-%" PRIu64, (int)getpid(), me);
     if (mkdir(in_mount(name), 0700)) {
         if (errno == ETIMEDOUT)
             raise(SIGKILL); /* if it was done it goes with this process */
@@ -205,32 +209,41 @@ static _Noreturn void work(bool by_flock)
         if (by_flock)
             turn_by_flock(lock, counter);
         else
-            turn_by_queue((uint64_t)getpid(), counter);
+            turn_by_queue(worker_id, counter);
     exit(0);
 }
 
-static pid_t start(bool by_flock)
+struct worker {
+    pid_t pid;
+    uint64_t id;
+};
+
+static struct worker start(bool by_flock, const char *argument)
 {
-    pid_t pid = fork();
+    mount = path_without_host(argument);
+    worker_id++;
+    pid_t pid = fork_on_host(argument);
+    if (pid < 0) {
+        perror("fork");
+        exit(2);
+    }
     if (pid == 0)
         work(by_flock);
-    return pid;
+    return (struct worker){.pid = pid, .id = worker_id};
 }
 
 int main(int argc, char **argv)
 {
     int mounts = argc - 3, workers = mounts * EACH_MOUNT, running = 0;
-    pid_t pids[WORKERS_MAX];
+    struct worker started[WORKERS_MAX];
     uint64_t killed = 0, next_kill = KILL_EVERY;
     if (mounts < 1 || workers > WORKERS_MAX)
         return 2;
     bool by_flock = !strcmp(argv[1], "flock");
     rounds = strtoull(argv[2], NULL, 10);
     shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    for (int i = 0; i < workers; i++, running++) {
-        mount = argv[3 + i % mounts];
-        pids[i] = start(by_flock);
-    }
+    for (int i = 0; i < workers; i++, running++)
+        started[i] = start(by_flock, argv[3 + i % mounts]);
     while (running > 0) {
         const struct timespec pause = {.tv_nsec = 2000000};
         int status;
@@ -238,7 +251,7 @@ int main(int argc, char **argv)
         if (ended <= 0) {
             if (atomic_load(&shared->turns) >= next_kill) {
                 next_kill += KILL_EVERY;
-                atomic_store(&shared->doomed, pids[rand() % workers]);
+                atomic_store(&shared->doomed, started[rand() % workers].id);
             }
             nanosleep(&pause, NULL);
             continue;
@@ -246,9 +259,8 @@ int main(int argc, char **argv)
         running--;
         killed += WIFSIGNALED(status);
         for (int i = 0; i < workers && WIFSIGNALED(status); i++)
-            if (pids[i] == ended) {
-                mount = argv[3 + i % mounts];
-                pids[i] = start(by_flock);
+            if (started[i].pid == ended) {
+                started[i] = start(by_flock, argv[3 + i % mounts]);
                 running++;
             }
     }

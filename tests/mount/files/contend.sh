@@ -1,28 +1,31 @@
 #!/bin/bash
-# 50 processes on five mounts of three replicas contend for one lock, by flock and by a queue of directories, while those
+# 50 processes on five hosts with three replicas contend for one lock, by flock and by a queue of directories, while those
 # who have it are killed with -9, mounts stand still and leaders die: a counter that it guards is never wrong, fencing
 # tokens grow, each is served in its turn, and in the end nobody holds anything.
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 turns=200
 [[ ! ${PACT_SOAK:-} ]] || turns=10000
 start_ensemble 3
-mounts=()
+mounts=() places=()
 for i in 1 2 3 4 5; do
-    start_mount "$WORK/m$i" -o session_timeout=60s
-    mounts+=("$WORK/m$i")
+    boot_host "m$i" -o session_timeout=60s
+    mounts+=("$WORK/m$i") places+=("$(path_on "m$i" "$WORK/m$i")")
 done
-mkdir "${mounts[0]}/queue"
-: >"${mounts[0]}/lock"
+on m1 mkdir "${mounts[0]}/queue"
+on m1 touch "${mounts[0]}/lock"
 
 stops=0 failovers=0
 trouble() { # until $1 has ended
-    local mnt old pause
+    local host worker old pause
     while kill -0 "$1" 2>/dev/null; do
-        mnt=${mounts[RANDOM % 5]}
-        freeze "$(worker_of "$(mount_pid "$mnt")")"
+        host=m$((RANDOM % 5 + 1))
+        worker=$(worker_on "$host")
+        freeze "$worker"
         printf -v pause '0.%03d' $((RANDOM % 800 + 100))
         sleep "$pause" # how long it stands still
-        kill -CONT "$(worker_of "$(mount_pid "$mnt")")"
+        kill -CONT "$worker"
         stops=$((stops + 1))
         sleep 1.5 # so that there are turns in between
         ((stops % 3 == 0)) || continue
@@ -35,9 +38,9 @@ trouble() { # until $1 has ended
 }
 contend() { # flock|queue
     local how=$1 began=$SECONDS
-    : >"${mounts[0]}/counter"
+    on m1 truncate -s 0 "${mounts[0]}/counter"
     sync "${mounts[@]}"
-    "$PACT_TESTS/contend" "$how" "$turns" "${mounts[@]}" >"$WORK/$how.said" 2>&1 &
+    "$PACT_TESTS/contend" "$how" "$turns" "${places[@]}" >"$WORK/$how.said" 2>&1 &
     local pid=$!
     stops=0 failovers=0
     trouble $pid
@@ -45,7 +48,7 @@ contend() { # flock|queue
     echo "# $(tail -1 "$WORK/$how.said"); $((SECONDS - began)) s, mounts stood still $stops times, $failovers leaders killed"
 }
 no_locks() { [[ ! -s ${mounts[$1]}/.pact/locks ]]; }
-free_at_once() { flock --nonblock "${mounts[$1]}/lock" true; }
+free_at_once() { on "m$(($1 + 1))" flock --nonblock "${mounts[$1]}/lock" true; }
 
 contend flock
 for i in 0 4; do
