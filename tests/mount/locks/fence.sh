@@ -5,6 +5,8 @@
 # a program that registers itself is fenced, a script that registers something by mkdir(1) can do so anew.
 # shellcheck disable=SC2016  # what is given to `bash -c` expands there
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 op() { "$PACT_TESTS/op" "$@"; }
 answers() { [[ $(op "${@:2}") == "$1" ]]; }
@@ -141,7 +143,8 @@ each_call() {
 # --- a session that expires ---
 
 start_pactd
-start_mount "$b"
+new_host b # The test itself is the host of $a, because the test follows its processes by their numbers.
+mount_on b
 mkdir "$a"
 setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=3s || fail "the mount does not start"
 daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $a -o session_timeout=3s")
