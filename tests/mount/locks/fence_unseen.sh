@@ -3,26 +3,21 @@
 # {owner} must still work, and no process may continue under a lock that was lost with the session.
 # shellcheck disable=SC2016  # what is given to `bash -c` or `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 op() { "$PACT_TESTS/op" "$@"; }
 answers() { [[ $(op "${@:2}") == "$1" ]]; }
 value() { sed -n "s/^$2 //p" "$1/.pact/session"; } # MNT NAME
 connected() { [[ $(value "$a" state) == connected ]]; }
-a=$WORK/shared/a b=$WORK/b
+a=$WORK/a b=$WORK/b
 
 start_pactd
-start_mount "$b"
-mkdir "$WORK/shared"
-mount --bind "$WORK/shared" "$WORK/shared"
-mount --make-shared "$WORK/shared" # Mounts from inside the namespace become visible here.
-trap 'umount -l "$a" "$WORK/shared"; cleanup' EXIT
-mkdir "$a"
-setsid unshare --pid --fork --kill-child --mount --propagation unchanged bash -c \
-    'mount --make-private /proc && mount -t proc proc /proc && exec "$@"' _ \
-    "$PACT_BIN/pactfs" "$SERVERS" "$a" -f -o session_timeout=3s 2>"$WORK/a.log" &
-outer=$!
-started "$WORK/a.log" $outer 'the mount answers' "the mount in a pid namespace"
-daemon=$(pgrep -P "$outer")
+new_host b
+mount_on b
+new_host a # The test is the outside caller of this mount.
+mount_on a -o session_timeout=3s
+daemon=$(supervisor_on a)
 
 echo "# owners"
 check "{owner=PID} is possible" answers OK mkdir "$a/{owner=$$}one"
@@ -41,7 +36,7 @@ eventually grep -q held "$WORK/holder"
 check "others are not fenced by a lock that is held" answers OK mkdir "$a/others"
 before=$(value "$a" session)
 freeze "$(worker_of "$daemon")"
-check "another host gets it when the session is over" flock -w 60 "$b/lock" true
+check "another host gets it when the session is over" on b flock -w 60 "$b/lock" true
 check "what had an owner is gone, too" eventually eval '[[ ! -e $b/one && ! -e $b/two && ! -e $b/policy/three ]]'
 kill -CONT "$(worker_of "$daemon")"
 another() { connected && [[ $(value "$a" session) != "$before" ]]; }
@@ -62,9 +57,7 @@ wait "$holder"
 check "when the file is closed, the others go on" eventually answers OK mkdir "$a/x"
 
 eventually umount "$a"
-ended "$outer" "the mount"
-umount "$WORK/shared"
-trap cleanup EXIT
+ended "$(mount_pid "$a")" "the mount"
 stop_mount "$b"
 stop_pactd
 finish
