@@ -1,7 +1,8 @@
-"""fence_writers.py CASE MOUNT-A MOUNT-B ARGUMENT - one case of fence_writers.sh."""
+"""fence_writers.py CASE MOUNT-A MOUNT-B ARGUMENT... - one case of fence_writers.sh."""
 import fcntl
 import os
 import signal
+import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), '../files/fsx'))
@@ -38,7 +39,7 @@ def orphan(fate):
     assert calls.outcome(opener, os.fsync, fd) == 'ESTALE' and committed('state') == b'old'
 
 
-def recovered(worker):
+def recovered(worker, *on_host_b):
     for name in 'lock', 'log', 'output':
         calls.put(f'{A}/{name}', b'')
     calls.catch_up(B)
@@ -49,7 +50,7 @@ def recovered(worker):
     first(lock, A)
     os.kill(int(worker), signal.SIGSTOP)
     try:
-        os.close(lock(B))
+        subprocess.run([*on_host_b, 'flock', f'{B}/lock', 'true'], check=True)
     finally:
         os.kill(int(worker), signal.SIGCONT)
     assert comes_true(lambda: calls.outcome(os.mkdir, f'{A}/again') is None)
