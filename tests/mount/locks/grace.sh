@@ -3,6 +3,8 @@
 # shellcheck disable=SC2016  # What is given to `bash -c` expands there.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 a=$WORK/a b=$WORK/b brief=$WORK/brief
 registry=$(dirname "$0")/../../../examples/service-registry
 shows() { value_of "$1/.pact/session" "$2" && [[ $VALUE == "$3" ]]; }
@@ -10,7 +12,8 @@ last_try() { [[ $(tail -n 1 "$WORK/tries") == "$1" ]]; }
 
 start_pactd
 start_mount "$a" -o session_timeout=3s,grace=10m,lost=WINCH
-start_mount "$b" -o session_timeout=300s,grace=0
+new_host b
+mount_on b -o session_timeout=300s,grace=0
 start_mount "$brief" -o session_timeout=3s,grace=1s
 mkdir "$a/{ephemeral}entry"
 value_of "$a/.pact/session" session && session=$VALUE
@@ -39,7 +42,7 @@ start_pactd
 check "the holder goes on" eventually last_try OK
 check "under the same session" shows "$a" session "$session"
 eventually sync "$b"
-check "with its lock" not flock -n "$b/lock" true
+check "with its lock" not on b flock -n "$b/lock" true
 check "and the ephemeral has stayed" test -d "$b/entry"
 is_registered_anew() { grep -qx 10.0.0.1:80 "$b/web/one" && [[ $(stat -c %i "$b/web/one") != "$first_entry" ]]; }
 check "the service is registered again after its lost session" eventually is_registered_anew
@@ -49,7 +52,7 @@ check "its entry goes with it" eventually test ! -e "$b/web/one"
 echo "# only this host is silent"
 worker=$(worker_of "$(mount_pid "$a")")
 freeze "$worker"
-check "another host gets the lock at the timeout" flock -w 60 "$b/lock" true
+check "another host gets the lock at the timeout" on b flock -w 60 "$b/lock" true
 entries=$(echo "$b"/0*)
 kill -CONT "$worker"
 check "the holder is fenced" eventually last_try ESTALE
