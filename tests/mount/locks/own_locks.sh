@@ -3,6 +3,8 @@
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 a=$WORK/a b=$WORK/b
 cd "$WORK" || exit 1
 has_locks() { [[ $(ctl locks | grep -cw "$1") == "$2" ]]; } # holds|waits COUNT
@@ -16,19 +18,20 @@ hold_and_replace() {
         flock "$1/file" "$0" mkdir "$1/{seq}" >retaken' "$PACT_TESTS/op" "$a" &
     holder=$!
     eventually has_locks holds 1
-    setsid flock -w 60 "$b/file" true &
-    waiter=$!
+    spawn b flock -w 60 "$b/file" true
+    waiter=$SPAWNED
     eventually has_locks waits 1
     sed -i s/old/new/ "$a/file" && sync "$b"
 }
 
-reload_mounts() { "$PACT_BIN/pactfs" --reload "$a" && "$PACT_BIN/pactfs" --reload "$b"; }
+reload_mounts() { "$PACT_BIN/pactfs" --reload "$a" && on b "$PACT_BIN/pactfs" --reload "$b"; }
 restart_replica() { stop_pactd && start_pactd; }
 kill_worker() { kill -9 "$(pgrep -n -P "$(mount_pid "$a")")"; }
 
 start_pactd
 start_mount "$a" -o session_timeout=300s
-start_mount "$b" -o session_timeout=300s
+new_host b
+mount_on b -o session_timeout=300s
 disturbances=(restart_replica reload_mounts)
 if needs resent_calls; then disturbances+=(kill_worker); fi
 for disturb in "${disturbances[@]}"; do
@@ -53,7 +56,8 @@ wait $holder
 check "after a reload, the holder is fenced when its session ends" grep -x ESTALE outcome
 check "a new process of its job can take the lock of that name, and work" grep -x OK retaken
 kill_hard $ender
-kill_hard $waiter
+kill -9 "$PROGRAM_PID" 2>/dev/null
+wait $waiter 2>/dev/null
 stop_mount "$a"
 stop_mount "$b"
 stop_pactd
