@@ -2,6 +2,8 @@
 # pactctl sessions end frees a stuck lock, and keeps the contract of a lock.
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 installed jq python3 || skip
 
 cd "$WORK" || exit 1
@@ -10,7 +12,8 @@ pactctl keygen "$KEYS" >/dev/null
 export PACTFS_KEY=$KEYS/mount.key
 start_ensemble 3
 start_mount "$WORK/a" -o session_timeout=3s
-start_mount "$WORK/b"
+new_host b
+mount_on b
 mkdir a/team && sync b && mkfifo gate
 ctl grant --key-out team.key team /team rw >/dev/null
 team=(pactctl -s "$SERVERS" -k team.key)
@@ -22,11 +25,11 @@ holder=$!
 eventually has_stopped_thread $holder
 session=$(holder_of /job ctl)
 exits 1 "another principal" "${team[@]}" sessions end "$session"
-check "the lock is still held" not flock -n b/job true
+check "the lock is still held" not on b flock -n b/job true
 ctl sessions end "$session" &
 status_is 0 ctl sessions end "$session"
 check "a second command at once succeeds too" wait $!
-check "the next holder starts" flock -n b/job sh -c 'echo new >b/result'
+check "the next holder starts" on b flock -n b/job sh -c 'echo new >b/result'
 check "the ephemeral is gone" test ! -e b/alive
 check "the host goes on with another session" eventually flock -n a/other true
 kill -CONT $holder
@@ -38,11 +41,14 @@ exits 1 "there is no session" ctl sessions end "$session"
 for id in '' 0 12 '1 2' 12345678901234567; do exits 2 "hexadecimal" ctl sessions end "$id"; done
 
 echo "# a job that ignores SIGTERM, with a granted key, while the leader dies"
-"${team[@]}" lock -t 3s /team/job sh -c 'trap "" TERM; echo $$ >pid; read -r _ <gate' 2>/dev/null &
+"${team[@]}" lock -t 3s /team/job sh -c 'trap "" TERM; exec <>gate; echo $$ >pid; read -r _' 2>/dev/null &
 holder=$!
 eventually test -s pid
 session=$(holder_of /team/job "${team[@]}")
-ctl lock /team/job sh -c "! kill -0 $(<pid) 2>/dev/null" &
+# The next holder cannot see the old job's process. But a FIFO opens for writing without a wait only while it has a reader.
+job_runs='dd if=/dev/null of=gate oflag=nonblock 2>/dev/null'
+on b sh -c "$job_runs" || fail "the old job does not run"
+on b pactctl -s "$SERVERS" lock /team/job sh -c "! $job_runs" &
 next=$!
 "${team[@]}" sessions end "$session" &
 is_logged() { ctl log | grep "session-ended.*principal=team"; }
