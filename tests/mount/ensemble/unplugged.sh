@@ -4,6 +4,8 @@
 # shellcheck disable=SC2016  # what is given to `bash -c` and `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 op() { "$PACT_TESTS/op" "$@"; }
 answers() { [[ $(op "${@:2}") == "$1" ]]; }
@@ -37,7 +39,8 @@ for i in 1 2 3; do
 done
 for i in 1 2 3; do start_replica $i; done
 eventually leader || fail "nobody leads"
-start_mount "$b"
+new_host b
+mount_on b
 WITHIN=(nsenter --net="/run/netns/$host")
 start_mount "$a" -o session_timeout="${timeout_s}s" -o op_timeout=2s
 WITHIN=()
