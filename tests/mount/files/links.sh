@@ -3,6 +3,8 @@
 # link(2) to lock, deliver and copy work.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 A=$WORK/a B=$WORK/b
 links() { [[ $(stat -c %h "$1") == "$2" ]]; }
@@ -17,7 +19,8 @@ fails() { # ERROR COMMAND...
 
 start_ensemble 3
 start_mount "$A"
-start_mount "$B"
+new_host b
+mount_on b
 mkdir "$A/d" "$A/e"
 
 echo "# one file by two names"
@@ -29,14 +32,14 @@ check "two links here" links "$A/d/f" 2
 check "and there" seen links "$B/d/f" 2
 check "by both names" links "$B/e/g" 2
 check "one inode on all hosts" test "$(inode "$A/d/f") $(inode "$A/e/g")" = "$(inode "$B/e/g") $(inode "$B/d/f")"
-echo two >>"$B/e/g"
+on b tee -a "$B/e/g" <<<two >/dev/null
 sync "$A"
 check "written by one name there, read by the other here" grep -qx two "$A/d/f"
 chmod 600 "$A/e/g"
 check "the mode, too" test "$(seen stat -c %a "$B/d/f")" = 600
 check "-samefile finds both" test "$(find "$A" -samefile "$A/d/f" | wc -l)" = 2
 exec 5<"$A/d/f"
-check "the first name goes" rm "$B/d/f"
+check "the first name goes" on b rm "$B/d/f"
 sync "$A"
 check "one link is left" links "$A/e/g" 1
 check "with its content" grep -qx two "$A/e/g"
@@ -72,23 +75,23 @@ check "a lock by link, left by who was killed" eventually not test -e "$A/lock"
 check "there, too" eventually not test -e "$B/lock"
 
 echo "# locks and deliveries, by the programs that do it so"
-if installed dotlockfile; then
-    check "dotlockfile" dotlockfile -r 0 -p "$A/box.lock"
-    check "held, for the other host too" seen not dotlockfile -r 0 -p "$B/box.lock"
+if installed dotlockfile; then # With -p, the other host would take the lock, because the pid means nothing there.
+    check "dotlockfile" dotlockfile -r 0 "$A/box.lock"
+    check "held, for the other host too" seen not on b dotlockfile -r 0 "$B/box.lock"
     check "unlocked" dotlockfile -u "$A/box.lock"
-    check "free" seen dotlockfile -r 0 -p "$B/box.lock"
-    dotlockfile -u "$B/box.lock"
+    check "free" seen on b dotlockfile -r 0 "$B/box.lock"
+    on b dotlockfile -u "$B/box.lock"
 fi
 if installed lockfile-create; then
     check "lockfile-create" lockfile-create --retry 0 "$A/spool"
-    check "held, for the other host too" seen not lockfile-create --retry 0 "$B/spool"
+    check "held, for the other host too" seen not on b lockfile-create --retry 0 "$B/spool"
     check "lockfile-remove" lockfile-remove "$A/spool"
 fi
 mkdir -p "$A"/maildir/{tmp,new,cur} && sync "$B"
 deliver() { echo "mail $1" >"$2/maildir/tmp/$1" && ln "$2/maildir/tmp/$1" "$2/maildir/new/$1" && rm "$2/maildir/tmp/$1"; }
 for i in {1..10}; do
     deliver "$i.a" "$A" || fail "delivery $i"
-    deliver "$i.b" "$B" || fail "delivery $i there"
+    on b bash -c "$(declare -f deliver)"'; deliver "$@"' - "$i.b" "$B" || fail "delivery $i there"
 done
 sync "$A"
 check "a maildir of two hosts" test "$(cat "$A"/maildir/new/* | sort -u | wc -l)" = 20
@@ -134,9 +137,10 @@ check "and after all of them were killed" eventually leader
 eventually sync "$A" || fail "the first mount does not come back"
 check "the same names and links" diff "$WORK/before" <(list "$A")
 check "on all replicas" eventually same_digests
-kill_hard "$(mount_pid "$B")"
+kill -9 "$(supervisor_on b)"
+wait "$(mount_pid "$B")" 2>/dev/null
 umount -l "$B"
-start_mount "$B"
+mount_on b
 check "in a mount that was killed and made again" diff "$WORK/before" <(list "$B")
 stop_mount "$A"
 stop_mount "$B"
