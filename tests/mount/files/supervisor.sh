@@ -5,6 +5,8 @@
 # mount is dead, says so, and nothing shows below it.
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 kills=${KILLS:-$(repeated 200)} writers=8 slowest=0 total=0 limit_ms=$(limit 1000 20000)
 a=$WORK/a b=$WORK/b logs=$WORK/logs
@@ -38,6 +40,9 @@ mkdir -p "$a" "$logs" "$WORK/conn"
 echo 'below the mount' >"$a/below"
 start_mount "$a"
 start_mount "$b"
+new_host contender
+mount_on contender
+is_free() { on contender flock -n "$WORK/contender/kept/locked" true; }
 mount -t fusectl none "$WORK/conn" || fail "the connections cannot be looked at"
 trap 'umount "$WORK/conn"; cleanup' EXIT
 # shellcheck disable=SC2034  # for `eval`
@@ -93,10 +98,10 @@ echo "# what has stayed"
 check "an open file" test "$(cat <&5)" == kept
 check "an open directory" test -e /proc/self/fd/7/file
 check "the working directory" test "$(cd .. && cat file)" == kept
-check "a lock" not flock -n "$b/kept/locked" true
+check "a lock" not is_free
 flock -u 6
 sync "$b"
-check "until it is given up" eventually flock -n "$b/kept/locked" true
+check "until it is given up" eventually is_free
 check "the watch has seen each file that others made" eventually eval '(($(grep -o "during-[0-9]*" "$WORK/events" | sort -u | wc -l) == kills))'
 check "what hangs on a process" test -e "$b/owned-"
 kill -9 $owner
@@ -105,7 +110,7 @@ check "and goes with it" eventually not test -e "$b/owned-"
 check "a reader has read nothing else all the time" wait $reader
 check "nothing waits" eventually eval '[[ $(<"$waiting") == 0 ]]'
 check "nobody is stuck" eventually eval '! ps -e -o state=,comm= | grep -E "^D.*(pactfs|crash_writer)"'
-check "one session was enough" test "$(grep -c "session .*: opened" "$WORK/pactd.log")" == 2
+check "one session was enough" test "$(grep -c "session .*: opened" "$WORK/pactd.log")" == 3
 
 echo "# what changed while nobody served"
 cd / # programs look at their working directory, and close what they inherit
@@ -166,7 +171,7 @@ for signal in TERM HUP INT USR1; do
     check "SIG$signal: another goes on" eventually replaced
     test -d "$a/kept" || fail "SIG$signal: it does not serve"
 done
-check "with what was held" not flock -n "$b/kept/locked" true
+check "with what was held" not is_free
 exec 6<&-
 
 echo "# a terminal's signal comes to both"
@@ -179,6 +184,7 @@ kill -INT -- "-$(mount_pid "$WORK/c")"
 ended "$(mount_pid "$WORK/c")" "the mount"
 unset "MOUNT_PIDS[$WORK/c]"
 check "and ends the mount cleanly" test "$(grep -c ': closed' "$WORK/pactd.log")" == $((closed + 1))
+stop_mount "$WORK/contender"
 
 echo "# a writer that had not closed"
 exec 8>"$a/kept/half"
