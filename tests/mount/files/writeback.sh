@@ -2,8 +2,11 @@
 # Writes to a file that stays open are committed each second. Others therefore see logs, pid files and lock files while
 # the program runs, and a killed program loses only its last second. No invisible file keeps a name blocked.
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 
 start_pactd
+boot_host contender -o session_timeout=60s
 start_mount "$WORK/a" -o session_timeout=60s,op_timeout=4s
 start_mount "$WORK/b" -o session_timeout=60s
 a=$WORK/a b=$WORK/b
@@ -15,7 +18,7 @@ flock 9
 check "a new file that is only opened is there for all" eventually test -e "$b/lock"
 echo "4711 here" >&9
 check "who holds the lock stands in the file while it is held" eventually says "4711 here" "$b/lock"
-check "by others it is not free" not flock -n "$b/lock" true
+check "by others it is not free" not on contender flock -n "$WORK/contender/lock" true
 exec 9>&-
 
 python3 -c 'import os, sys, time
