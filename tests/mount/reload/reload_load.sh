@@ -5,6 +5,8 @@
 # shellcheck disable=SC2016  # The container expands its own variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 if [[ ${TAKEOVERS:-} ]]; then
     # shellcheck source=tests/mount/reload/takeover.common
     . "$(dirname "$0")/takeover.common"
@@ -18,7 +20,8 @@ fi
 
 start_pactd
 mount_installed "$A" "$SERVERS" -o "$PATIENT"
-start_mount "$B" -o "$PATIENT"
+new_host b
+mount_on b -o "$PATIENT"
 make_next_release
 programs=("$PACT_BIN/pactfs" "${OTHER:-$WORK/next}")
 count=${COUNT:-$(repeated 200)}
@@ -39,13 +42,13 @@ start_load() { # NAME PROGRAM DIRECTORY [WRAPPER...]
     started "$WORK/$1.log" $! runs "$1"
 }
 for name in database stream reader sequencer; do start_load $name $name "$A"; done
-for name in publisher maker; do start_load $name $name "$B"; done
+for name in publisher maker; do start_load $name $name "$B" on b; done
 start_load counter1 counter "$A"
 start_load counter2 counter "$A"
-start_load counter3 counter "$B"
+start_load counter3 counter "$B" on b
 start_load container publisher "$WORK/volume" unshare --mount --pid --kill-child \
     sh -ec 'mount --bind "$1/volume" "$0/volume"; umount -l "$1"; shift; exec "$@"' "$WORK" "$A"
-start_load outside reader "$B/volume"
+start_load outside reader "$B/volume" on b
 
 reload_times() {
     local i
