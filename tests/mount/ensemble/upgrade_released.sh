@@ -1,11 +1,14 @@
 #!/bin/bash
 # From the first released programs to these, one host after the other, while mounts write: the ensemble's replicas first, then
 # the hosts that mount. upgrade_{views,third,last}.sh run the same from later releases, whose mounts have views.
-# Mounts a and b are old, and mount c is new from the start. At each step all three add to one counter under its lock.
+# Each mount has a host of its own. Mounts a and b are old, and mount c is new from the start.
+# At each step all three add to one counter under its lock.
 # The replicas are replaced in the order follower, leader, follower, and a new one leads an old one as well as the reverse.
 # Every write that was acknowledged must be on every replica, once and in order.
 # Label: soak
 . "$(dirname "$0")/../support/lib.sh"
+# shellcheck source=tests/mount/support/separate_hosts.common
+. "$(dirname "$0")/../support/separate_hosts.common"
 # shellcheck source=tests/mount/support/released.common
 . "$(dirname "$0")/../support/released.common"
 
@@ -31,7 +34,7 @@ write() {
     echo "$((i - 1)) $longest" >"$WORK/written-$2"
 }
 begin_writing() { # MNT NAME
-    write "$1" "$2" &
+    on "$2" env WORK="$WORK" bash -c "$(declare -f write)"'; write "$@"' - "$1" "$2" &
     WRITERS[$2]=$!
 }
 end_writing() { # MNT NAME
@@ -48,19 +51,19 @@ count_up() { # MNT
     local i
     for i in {1..10}; do
         # shellcheck disable=SC2016  # the inner shell expands it
-        flock "$1/counter" bash -c 'echo $(($(<"$0") + 1)) >"$0"' "$1/counter" || return
+        on "${1##*/}" flock "$1/counter" bash -c 'echo $(($(<"$0") + 1)) >"$0"' "$1/counter" || return
     done
 }
 count_together() {
     local name pid counters=()
-    echo 0 >"$WORK/a/counter"
+    on a tee "$WORK/a/counter" <<<0 >/dev/null
     for name in a b c; do
         sync "$WORK/$name"
         count_up "$WORK/$name" &
         counters+=($!)
     done
     for pid in "${counters[@]}"; do wait "$pid" || return; done
-    diff <(echo 30) <(flock "$WORK/a/counter" cat "$WORK/a/counter")
+    diff <(echo 30) <(on a flock "$WORK/a/counter" cat "$WORK/a/counter")
 }
 # replace I PROGRAMS WHAT: stops replica I under load and starts it from that directory of programs
 replace() {
@@ -84,10 +87,11 @@ has_all() { # I NAME: replica I has exactly the writes that were acknowledged to
 use "$RELEASED"
 start_ensemble 3
 first=$(($(leader) % 3 + 1))
-start_mount_on "$(leader)" "$WORK/a"
-start_mount_on $first "$WORK/b"
+for name in a b c; do new_host $name; done
+mount_on_replica a "$(leader)"
+mount_on_replica b $first
 use "$new"
-start_mount "$WORK/c"
+mount_on c
 for name in a b c; do
     begin_writing "$WORK/$name" $name
     eventually test -s "$WORK/$name/numbers-$name" || fail "nothing is written"
@@ -115,7 +119,7 @@ fi
 check "old and new mounts share a lock, and read what the others have replaced" count_together
 end_writing "$WORK/a" a
 stop_mount "$WORK/a"
-start_mount "$WORK/a"
+mount_on a
 check "one old mount is left: it writes on" goes_on "$WORK/b" b
 check "and the ensemble is where it was" versions_are "$old"
 end_writing "$WORK/b" b
