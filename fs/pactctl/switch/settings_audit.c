@@ -27,7 +27,7 @@ static enum finding kind_of_loss(const struct switch_run *run, const struct zoo_
 }
 
 /* An operator who has set the target needs nothing from the value. */
-static bool is_replaced(const struct switch_run *run, const struct zoo_setting *setting)
+static bool has_own_value(const struct switch_run *run, const struct zoo_setting *setting)
 {
     char own[PATH_MAX];
     return setting->target != NULL && switch_read_own_setting(run, setting->target, own);
@@ -35,7 +35,7 @@ static bool is_replaced(const struct switch_run *run, const struct zoo_setting *
 
 static void report_unreadable(struct switch_run *run, const struct zoo_setting *setting, const char *name)
 {
-    const enum finding kind = is_replaced(run, setting) ? WARNING : kind_of_loss(run, setting);
+    const enum finding kind = has_own_value(run, setting) ? WARNING : kind_of_loss(run, setting);
     if (setting->target != NULL)
         findings_add_named(&run->findings, kind, name, "the value of %s cannot be read, so %s must be set by hand",
                            name, setting->target);
@@ -75,7 +75,7 @@ static void audit_setting(struct switch_run *run, const char *name, const char *
 static void audit_script_option(struct switch_run *run, const char *name, const json_t *value)
 {
     const struct zoo_setting *setting = zoo_setting_find(name);
-    if (setting == NULL || kind_of_loss(run, setting) != DOUBT || is_replaced(run, setting) ||
+    if (setting == NULL || kind_of_loss(run, setting) != DOUBT || has_own_value(run, setting) ||
         json_equal(value, json_object_get(run->cfg.values, name)))
         return;
     if (json_is_null(value) || !zoo_setting_is_neutral(setting, json_string_value(value)))
