@@ -21,5 +21,6 @@ endforeach()
 add_dependencies(pactctl pactfs-recipes)
 
 install(FILES examples/basic/counter.c DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/basic)
-install(PROGRAMS examples/basic/fair-lock examples/basic/elect examples/basic/register examples/basic/watch.py
+install(PROGRAMS examples/basic/fair-lock examples/basic/fair_lock.py examples/basic/elect examples/basic/register
+                 examples/basic/watch.py
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/basic)
