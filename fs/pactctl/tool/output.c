@@ -33,10 +33,10 @@ static ino_t inode_at(const char *path)
 
 static int open_draft(struct output *output, const char *path)
 {
+    output->replaced = inode_at(path); /* A file that appears after the draft is newer. */
     const int error = draft_file_open(&output->draft, path, PRIVATE_MODE);
     if (error != 0)
         return explain_output_error(path, error);
-    output->replaced = inode_at(path);
     output->file = write_behind_open(fcntl(output->draft.fd, F_DUPFD_CLOEXEC, 0));
     return EXIT_DONE;
 }
