@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "fs/client/lock_delay.h"
+
 _Static_assert(RANKS <= 64, "each rank is a bit of held_ranks");
 static _Thread_local uint64_t held_ranks;
 static _Thread_local bool serves_kernel;
@@ -74,13 +76,16 @@ void mutex_destroy(struct mutex *mutex)
 void mutex_lock(struct mutex *mutex)
 {
     rank_acquire(mutex->rank);
+    lock_delay();
     pthread_mutex_lock(&mutex->raw);
+    lock_delay();
 }
 
 void mutex_unlock(struct mutex *mutex)
 {
     rank_release(mutex->rank);
     pthread_mutex_unlock(&mutex->raw);
+    lock_delay();
 }
 
 int mutex_wait(struct mutex *mutex, pthread_cond_t *condition, const struct timespec *until)
@@ -112,17 +117,22 @@ void rwlock_destroy(struct rwlock *lock)
 void rwlock_read(struct rwlock *lock)
 {
     rank_acquire(lock->rank);
+    lock_delay();
     pthread_rwlock_rdlock(&lock->raw);
+    lock_delay();
 }
 
 void rwlock_write(struct rwlock *lock)
 {
     rank_acquire(lock->rank);
+    lock_delay();
     pthread_rwlock_wrlock(&lock->raw);
+    lock_delay();
 }
 
 void rwlock_unlock(struct rwlock *lock)
 {
     rank_release(lock->rank);
     pthread_rwlock_unlock(&lock->raw);
+    lock_delay();
 }
