@@ -177,6 +177,7 @@ target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_runtime_http pact_
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
 include(mount/labels.cmake)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${mount_scripts}) # for their labels
 set(if_mountable ${CMAKE_CURRENT_SOURCE_DIR}/mount/support/if_mountable)
 if(PACT_SANITIZE)
   list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
@@ -185,8 +186,9 @@ endif()
 # add_script_test(FIRST-LABEL NAME SCRIPT [VARIABLE=VALUE...]): a script gets further labels from mount/labels.cmake, from its
 # lines "# Label: NAME", and from its timed checks.
 function(add_script_test kind name script)
-  file(STRINGS ${script} labels REGEX "^# Label: [a-z]+$")
-  list(TRANSFORM labels REPLACE "# Label: " "")
+  file(STRINGS ${script} labels REGEX "^# Label: ")
+  string(REPLACE "# Label: " "" labels "${labels}")
+  string(REPLACE " " ";" labels "${labels}")
   file(STRINGS ${script} is_timed REGEX "(^ *|[|&] )timed [a-z_]+ ")
   if(is_timed)
     list(APPEND labels timed)

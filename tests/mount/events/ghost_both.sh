@@ -2,6 +2,7 @@
 # Two hosts change the same names at the same moment. Each is told of its own changes at once and of the other's a
 # little later, so not in the order in which they were done; but who keeps a set of names by the events of each has the
 # right one in the end. SEED=N for the same choices again.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A child writes a file that its parent has open. See children.py.
+# Label: reloading delays races
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

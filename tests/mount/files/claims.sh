@@ -1,6 +1,7 @@
 #!/bin/bash
 # Four workers on two mounts claim each job with the same rename, and exactly one of them wins. The leader is killed again and
 # again during the first case, which has 10,000 jobs with PACT_SOAK. COUNT=N sets that number.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -2,6 +2,7 @@
 # 50 processes on five hosts with three replicas contend for one lock, by flock and by a queue of directories, while those
 # who have it are killed with -9, mounts stand still and leaders die: a counter that it guards is never wrong, fencing
 # tokens grow, each is served in its turn, and in the end nobody holds anything.
+# Label: reloading delays races
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Each row of the table of styles in docs/locks.md: whether a second host is kept out, and what frees the lock after a crash.
+# Label: reloading delays
 # shellcheck disable=SC2016  # The hosts' shells expand these variables.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

@@ -9,6 +9,8 @@
 #   start_mount_on I MNT [OPTION...] a mount of all of them that begins at replica I
 #   NETNS[I]=NAME, within I         the network namespace of replica I; WITHIN: what runs a command in it
 #   PACT_NO_HANDLES=1               mounts lack CAP_DAC_READ_SEARCH, so their ghosts walk by name
+#   PACT_RELOADING=1                each mount is reloaded again and again (reloading.common)
+#   PACT_LOCK_DELAYS=SEED           the mounts' threads sleep at their locks (fs/client/lock_delay.h)
 #   KEYS=DIR                        before start_ensemble: replicas, mounts and pactctl use the keys in there
 #   ctl ARGUMENT...                 pactctl on $SERVERS; status_of I, role I: what replica I says, and of itself
 #   same_digests, all_follow        of all replicas
@@ -61,6 +63,8 @@ ENSEMBLE='' KEYS=''
 CHECKS=0 FAILURES=0 PORT=0
 UNJUDGED='' CONCLUDED='' LEFT_OUT=''
 declare -A LOG_FILES=()
+# shellcheck source=tests/mount/support/reloading.common
+. "$(dirname "${BASH_SOURCE[0]}")/reloading.common"
 
 # The supervisor replaces a worker that has crashed, so the checks of a test may not notice the crash.
 note_crashes() { # LOG...
@@ -84,6 +88,7 @@ command_not_found_handle() {
 cleanup() {
     local pid mnt log failed=''
     cd /
+    abandon_reloads
     for mnt in "${!MOUNT_PIDS[@]}"; do
         umount -l "$mnt" 2>/dev/null
     done
@@ -187,6 +192,7 @@ value_of() {
 # freeze PID...: stops the processes. All their threads run on until one thread has taken the signal, so it waits for that.
 freeze() {
     local pid
+    stop_reloads
     kill -STOP "$@"
     for pid; do eventually has_stopped_thread "$pid" || fail "process $pid does not stop"; done
 }
@@ -258,6 +264,7 @@ start_pactd() {
 }
 
 stop_pactd() {
+    stop_reloads
     kill "$PACTD_PID"
     ended "$PACTD_PID" pactd
     PACTD_PID=''
@@ -315,6 +322,7 @@ kill_replica() {
 }
 
 stop_replica() {
+    prepare_reloads_for_end_of "${REPLICA_PIDS[$1]}"
     kill "${REPLICA_PIDS[$1]}"
     ended "${REPLICA_PIDS[$1]}" "replica $1"
     unset "REPLICA_PIDS[$1]"
@@ -406,6 +414,7 @@ mount_at() {
         "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
     MOUNT_PIDS[$mnt]=$!
     started "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers' "the mount at $mnt"
+    start_reloads "$mnt"
 }
 
 start_mount() {
@@ -423,15 +432,20 @@ start_embedded() {
 forget_names() { "$PACT_TESTS/forget_names" "${!MOUNT_PIDS[@]}" || fail "the kernel does not forget the names"; }
 
 mount_pid() { echo "${MOUNT_PIDS[$1]}"; }
-worker_of() { pgrep -x -P "$1" pactfs-worker; }
+worker_of() {
+    stop_reloads "$1"
+    pgrep -x -P "$1" pactfs-worker
+}
 
 stop_mount() {
+    stop_reloads "${MOUNT_PIDS[$1]}"
     umount "$1" || fail "cannot unmount $1"
     ended "${MOUNT_PIDS[$1]}" "the mount at $1"
     unset "MOUNT_PIDS[$1]"
 }
 
 kill_hard() {
+    prepare_reloads_for_end_of "$1"
     kill -9 "$1"
     wait "$1" 2>/dev/null
     return 0
@@ -467,9 +481,12 @@ skip() {
 
 finish() {
     ((CHECKS)) || fail "the test has made no check"
+    judge_reloads
     CONCLUDED=1
     [[ ! -e $WORK/.failures ]] || logs
     echo "1..$CHECKS"
     echo "# $((CHECKS - FAILURES)) of $CHECKS checks passed"
     exit $((FAILURES > 0))
 }
+
+[[ ! ${PACT_LOCK_DELAYS:-} ]] || grep -qF PACT_LOCK_DELAYS "$PACT_BIN/pactfs" || fail "PACT_LOCK_DELAYS needs a build with PACT_CHECKS"
