@@ -3,6 +3,9 @@
 #define PACT_JOB_MESSAGE_H
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
+/* A command returns this value to make the program print the command's usage, and exit with EXIT_USAGE. EXIT_USAGE
+ * itself could also be the status of a job. */
+enum { WRONG_ARGUMENTS = -1 };
 
 /* Sets the name that begins each message, which is "pactctl" by default. The name is borrowed. */
 void message_set_program(const char *name);

@@ -17,16 +17,25 @@ enum command_group {
     GROUPS
 };
 
-struct command {
-    const char *name;
-    int (*run)(struct tool *tool, int count, char **words);
-    const char *letters; /* its own options, as for getopt */
-    const char *arguments, *help;
-    enum command_group group;
+/* The help, and the error for wrong arguments, come from these texts. */
+struct command_help {
+    const char *name, *arguments;
+    const char *summary; /* The summary of a command must fit its one line in the overview. */
+    const char *details;
     const char *example; /* The words after the name. */
 };
 
-/* A row without a name ends the table. */
+struct command {
+    /* Returns an exit code, or WRONG_ARGUMENTS without a message. */
+    int (*run)(struct tool *tool, int count, char **words);
+    const char *letters; /* its own options, as for getopt */
+    enum command_group group;
+    /* NULL, or a table that ends with a row without a name. The command then runs only with one of those verbs. */
+    const struct command_help *verbs;
+    struct command_help help;
+};
+
+/* A row without a function ends the table. */
 extern const struct command commands[];
 
 #endif

@@ -91,18 +91,18 @@ static const char zsh[] =
 
 int command_completion(struct tool *tool, int count, char **words)
 {
-    char commands[1024], with_path[1024];
+    char commands[1024], with_path[1024], host_verbs[256];
     (void)tool;
     const char *script = count != 2                      ? NULL
                          : strcmp(words[1], "bash") == 0 ? bash
                          : strcmp(words[1], "zsh") == 0  ? zsh
                                                          : NULL;
     if (script == NULL)
-        return usage("completion takes bash or zsh");
+        return WRONG_ARGUMENTS;
     list_commands("", commands, sizeof commands);
     list_commands("PATH", with_path, sizeof with_path);
-    printf("_pactctl_commands='%s help' _pactctl_with_path='%s '\n"
-           "_pactctl_host_actions='revoke prune rekey retire-shared-key status configure upgrade move renumber'\n%s",
-           commands, with_path, script);
+    list_host_verbs(host_verbs, sizeof host_verbs);
+    printf("_pactctl_commands='%s help' _pactctl_with_path='%s '\n_pactctl_host_actions='%s'\n%s", commands, with_path,
+           host_verbs, script);
     return EXIT_DONE;
 }

@@ -2,18 +2,11 @@
 
 #include <ctype.h>
 
+#include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "proto/os/help_text.h"
 
-static void print_indented(const char *text, int indent)
-{
-    while (*text != '\0') {
-        const int len = (int)strcspn(text, "\n");
-        printf("%*s%.*s\n", indent, "", len, text);
-        text += text[len] == '\n' ? len + 1 : len;
-    }
-}
-
-#define SYNOPSIS "usage: pactctl [-s SERVERS] [--key FILE] [--config-dir DIR] [--json] COMMAND …\n"
+#define SYNOPSIS "usage: pactctl [-s SERVERS] [--key FILE] [--config-dir DIR] [--json] COMMAND …"
 
 static void print_options(void)
 {
@@ -28,40 +21,113 @@ static void print_options(void)
          "\n\nExit status: 0 on success, 1 on failure, 2 for an invalid command line.");
 }
 
-void print_help(const struct command *command)
+void print_overview(void)
 {
     static const char *const groups[GROUPS] = {
         [GROUP_READ] = "Read",       [GROUP_WRITE] = "Write",         [GROUP_TREES] = "Whole trees",
         [GROUP_LOCKS] = "Locks",     [GROUP_HOSTS] = "Hosts",         [GROUP_KEYS] = "Keys",
         [GROUP_CLUSTER] = "Cluster", [GROUP_ZOOKEEPER] = "ZooKeeper", [GROUP_SHELL] = "Shell"};
-    if (command != NULL) {
-        printf("usage: pactctl [OPTION]… %s %s\n\n", command->name, command->arguments);
-        print_indented(command->help, 2);
-        printf("\nExample:\n  pactctl %s%s%s\n", command->name, *command->example != '\0' ? " " : "", command->example);
-        puts("\nFor the options that all commands take, see pactctl --help.");
-        return;
-    }
     puts(SYNOPSIS);
     for (enum command_group group = 0; group < GROUPS; group++) {
-        printf("  %-12s", groups[group]);
-        for (command = commands; command->name != NULL; command++)
+        printf("\n%s:\n", groups[group]);
+        for (const struct command *command = commands; command->run != NULL; command++)
             if (command->group == group)
-                printf(" %s", command->name);
-        putchar('\n');
+                printf("  %-15s %s\n", command->help.name, command->help.summary);
     }
     print_options();
     puts("pactctl help COMMAND explains one command, and pactctl help all explains all.");
 }
 
+/* Returns the command's name behind `prefix`, and the verb if there is one. The caller frees the text. */
+static char *full_name(const char *prefix, const struct command *command, const struct command_help *verb)
+{
+    return verb != NULL ? mem_format("%s%s %s", prefix, command->help.name, verb->name)
+                        : mem_format("%s%s", prefix, command->help.name);
+}
+
+static const struct command_help *help_of(const struct command *command, const struct command_help *verb)
+{
+    return verb != NULL ? verb : &command->help;
+}
+
+/* Prints the usage behind `prefix`, and the description below the usage. */
+static void print_entry(const char *prefix, const struct command *command, const struct command_help *verb, int indent)
+{
+    const struct command_help *help = help_of(command, verb);
+    char *name = full_name(prefix, command, verb);
+    help_print_usage(stdout, name, help->arguments);
+    help_print(stdout, indent, help->summary);
+    help_print(stdout, indent, help->details);
+    free(name);
+}
+
+static void describe_in_list(const struct command *command, const struct command_help *verb)
+{
+    print_entry("  ", command, verb, 6);
+}
+
+static void describe_verbs(const struct command *command)
+{
+    for (const struct command_help *verb = command->verbs; verb->name != NULL; verb++)
+        describe_in_list(command, verb);
+}
+
+void print_help(const struct command *command, const struct command_help *verb)
+{
+    print_entry("usage: pactctl [OPTION]… ", command, verb, 2);
+    if (verb == NULL && command->verbs != NULL) {
+        puts("\nVerbs:");
+        describe_verbs(command);
+    }
+    char *name = full_name("  pactctl ", command, verb);
+    puts("\nExample:");
+    help_print_usage(stdout, name, help_of(command, verb)->example);
+    puts("\nFor the options that all commands take, see pactctl --help.");
+    free(name);
+}
+
 void print_all_help(void)
 {
-    puts(SYNOPSIS "\nCommands:");
-    for (const struct command *command = commands; command->name != NULL; command++) {
-        printf("  %s %s\n", command->name, command->arguments);
-        print_indented(command->help, 6);
+    puts(SYNOPSIS "\n\nCommands:");
+    for (const struct command *command = commands; command->run != NULL; command++) {
+        if (command->verbs != NULL)
+            describe_verbs(command);
+        else
+            describe_in_list(command, NULL);
     }
-    puts("  help [COMMAND | all]\n      Print an overview, the help of one command, or this list.");
+    puts("  help [COMMAND [VERB] | all]\n      Print an overview, the help of one command, or this list.");
     print_options();
+}
+
+/* Returns a text such as "add, remove or set", which the caller frees. */
+static char *join_verbs(const struct command_help *verbs)
+{
+    char *text = mem_format("%s", verbs->name);
+    for (const struct command_help *verb = verbs + 1; verb->name != NULL; verb++) {
+        char *longer = mem_format("%s%s%s", text, verb[1].name != NULL ? ", " : " or ", verb->name);
+        free(text);
+        text = longer;
+    }
+    return text;
+}
+
+int refuse_arguments(const struct command *command, const struct command_help *verb)
+{
+    char *name = full_name("", command, verb);
+    char *verbs = verb == NULL && command->verbs != NULL ? join_verbs(command->verbs) : NULL;
+    const char *arguments = verbs != NULL ? verbs : help_of(command, verb)->arguments;
+    usage("%s takes %s; see pactctl help %s", name, *arguments != '\0' ? arguments : "nothing", name);
+    free(verbs);
+    free(name);
+    return EXIT_USAGE;
+}
+
+const struct command_help *find_verb(const struct command *command, const char *name)
+{
+    for (const struct command_help *verb = command->verbs; verb != NULL && verb->name != NULL; verb++)
+        if (name != NULL && strcmp(verb->name, name) == 0)
+            return verb;
+    return NULL;
 }
 
 /* Counts the letters that must be added, removed, replaced or swapped with their neighbour. */
@@ -87,11 +153,11 @@ static size_t edit_distance(const char *typed, const char *name)
 const struct command *find_command(const char *name)
 {
     const char *nearest = "help";
-    for (const struct command *command = commands; command->name != NULL; command++) {
-        if (strcmp(command->name, name) == 0)
+    for (const struct command *command = commands; command->run != NULL; command++) {
+        if (strcmp(command->help.name, name) == 0)
             return command;
-        if (edit_distance(name, command->name) < edit_distance(name, nearest))
-            nearest = command->name;
+        if (edit_distance(name, command->help.name) < edit_distance(name, nearest))
+            nearest = command->help.name;
     }
     if (edit_distance(name, nearest) <= (strlen(name) + 1) / 3)
         usage("no command %s; did you mean %s?", name, nearest);

@@ -77,8 +77,14 @@ static void take_value(const char **field, const char *unset, const char *name)
     *field = optarg;
 }
 
+/* What the command line has named so far. */
+struct choice {
+    const struct command *command;
+    const struct command_help *verb;
+};
+
 /* Returns true if the option, such as --help, leaves nothing more to do. */
-static bool take_option(struct tool *tool, const struct command *command, int c)
+static bool take_option(struct tool *tool, const struct choice *choice, int c)
 {
     switch (c) {
     case 's':
@@ -94,7 +100,10 @@ static bool take_option(struct tool *tool, const struct command *command, int c)
         tool->json = true;
         return false;
     case 'h':
-        print_help(command);
+        if (choice->command != NULL)
+            print_help(choice->command, choice->verb);
+        else
+            print_overview();
         return true;
     default:
         puts("pactctl " PACT_VERSION);
@@ -104,8 +113,9 @@ static bool take_option(struct tool *tool, const struct command *command, int c)
 
 /* Reads the option at words[0], which may combine several letters, and returns how many words it has. Sets *own if the
  * command must read or refuse the option. Sets *done if nothing more is left to do. */
-static int read_option(struct tool *tool, const struct command *command, char **words, bool *own, bool *done)
+static int read_option(struct tool *tool, const struct choice *choice, char **words, bool *own, bool *done)
 {
+    const struct command *command = choice->command;
     static char program[] = "pactctl";
     char letters[32], *next[] = {program, words[0], words[1], NULL};
     snprintf(letters, sizeof letters, "+%s" LETTERS, command->letters);
@@ -116,28 +126,31 @@ static int read_option(struct tool *tool, const struct command *command, char **
         *own |= c == '?' || c == OF_COMMANDS || strchr(command->letters, c) != NULL;
         if (c == '?')
             return 1;
-        if (!*own && take_option(tool, command, c))
+        if (!*own && take_option(tool, choice, c))
             *done = true;
     } while (optind < 2 && !*done);
     return optind - 1;
 }
 
 /* Moves the command's own options before its arguments, and takes out the options that all commands share. A value, a
- * command to run and the words after "--" are never options. Returns true if nothing is left to do. */
-static bool arrange_words(struct tool *tool, const struct command *command, int *count, char **words)
+ * command to run and the words after "--" are never options. Sets the verb. Returns true if nothing is left to do. */
+static bool arrange_words(struct tool *tool, struct choice *choice, int *count, char **words)
 {
-    bool takes_value = strstr(command->arguments, "VALUE") != NULL, own, done = false;
-    bool takes_command = strstr(command->arguments, "PATH COMMAND") != NULL;
+    const struct command *command = choice->command;
+    bool takes_value = strstr(command->help.arguments, "VALUE") != NULL, own, done = false;
+    bool takes_command = strstr(command->help.arguments, "PATH COMMAND") != NULL;
     int options_end = 1, end = 1, i = 1;
     while (i < *count && strcmp(words[i], "--") != 0 && !done && !(takes_command && end > options_end)) {
         bool is_long = strncmp(words[i], "--", 2) == 0;
         bool is_value = takes_value && end == options_end + 1 && (*words[options_end] == '/' || !is_long);
         if (is_value || words[i][0] != '-' || words[i][1] == '\0') {
+            if (end == options_end)
+                choice->verb = find_verb(command, words[i]);
             words[end++] = words[i++];
             continue;
         }
         char *option[] = {words[i], words[i + 1]};
-        int taken = read_option(tool, command, &words[i], &own, &done);
+        int taken = read_option(tool, choice, &words[i], &own, &done);
         i += taken;
         if (!own)
             continue;
@@ -146,6 +159,8 @@ static bool arrange_words(struct tool *tool, const struct command *command, int 
         options_end += taken;
         end += taken;
     }
+    if (end == options_end && i < *count)
+        choice->verb = find_verb(command, words[i + 1]); /* The verb follows "--". */
     while (i < *count)
         words[end++] = words[i++];
     words[end] = NULL;
@@ -165,11 +180,14 @@ static int command_help(int count, char **words)
         print_all_help();
         return finish_command(EXIT_DONE);
     }
-    const bool is_named = count > 1 && strcmp(words[1], "help") != 0;
-    const struct command *command = is_named ? find_command(words[1]) : NULL;
-    if (is_named && command == NULL)
+    if (count == 1 || strcmp(words[1], "help") == 0) {
+        print_overview();
+        return finish_command(EXIT_DONE);
+    }
+    const struct command *command = find_command(words[1]);
+    if (command == NULL)
         return EXIT_USAGE;
-    print_help(command);
+    print_help(command, find_verb(command, words[2]));
     return finish_command(EXIT_DONE);
 }
 
@@ -180,13 +198,16 @@ static int run_command(struct tool *tool, int count, char **words)
     const struct command *command = find_command(words[0]);
     if (command == NULL)
         return EXIT_USAGE;
-    if (arrange_words(tool, command, &count, words))
+    struct choice choice = {.command = command};
+    if (arrange_words(tool, &choice, &count, words))
         return finish_command(EXIT_DONE);
+    if (command->verbs != NULL && choice.verb == NULL)
+        return refuse_arguments(command, NULL);
     if (usage_if(find_repeat(count, words, command->letters, options)) != EXIT_DONE)
         return EXIT_USAGE;
     int code = command->run(tool, count, words);
     tool_close(tool);
-    return finish_command(code);
+    return finish_command(code == WRONG_ARGUMENTS ? refuse_arguments(command, choice.verb) : code);
 }
 
 int main(int argc, char **argv)
@@ -201,7 +222,7 @@ int main(int argc, char **argv)
         if (c == OF_COMMANDS)
             return usage("%s must follow the command that takes this option; see pactctl --help",
                          argv[optind - (optarg == argv[optind - 1] ? 2 : 1)]);
-        if (take_option(&tool, NULL, c))
+        if (take_option(&tool, &(struct choice){0}, c))
             return finish_command(EXIT_DONE);
     }
     if (optind == argc)

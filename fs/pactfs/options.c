@@ -20,6 +20,7 @@
 #include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "proto/net/port.h"
+#include "proto/os/help_text.h"
 #include "proto/os/service.h"
 #include "proto/os/stderr_line.h"
 
@@ -37,8 +38,8 @@ static const char help[] =
     "       pactfs --reload MOUNTPOINT\n"
     "\n"
     "Mounts the tree that SERVERS store. The command returns as soon as the mount answers.\n"
-    "  SERVERS            HOST:CLIENTPORT[,...], or file:PATH to read that list from a file,\n"
-    "                     or embedded:DIR to run a replica inside this process\n"
+    "  SERVERS            HOST:CLIENTPORT[,...], or file:PATH to read that list from a file, "
+    "or embedded:DIR to run a replica inside this process\n"
     "  -f                 stay in the foreground and log to stderr instead of syslog\n"
     "  --reload           replace the program of a running mount with the one that is installed now\n"
     "  --help             print this text\n"
@@ -56,11 +57,11 @@ static const char help[] =
     "  keep=/DIR              always cache everything below this directory, so that it is readable without a replica\n"
     "  memory=SIZE            evict what is not in use when the cache exceeds this size (default 64M)\n"
     "  cache=FILE             save what keep= names in this file, and start from the file if no replica answers\n"
-    "  consistency=LEVEL      sequential (default); open: each open sees all completed writes;\n"
-    "                         linearizable: each lookup does too\n"
+    "  consistency=LEVEL      sequential (default); open: each open sees all completed writes; "
+    "linearizable: each lookup does too\n"
     "  key=FILE               authenticate with this key: mount.key, or a key from pactctl grant\n"
-    "  lost=SIGNAL            send this signal (such as SIGTERM or 15) to the processes that lose a lock or an\n"
-    "                         ephemeral node when the session is lost\n"
+    "  lost=SIGNAL            send this signal (such as SIGTERM or 15) to the processes that lose a lock or an "
+    "ephemeral node when the session is lost\n"
     "  templates=off          treat tokens in names, such as {seq}, as ordinary text\n"
     "  ro                     mount read-only\n"
     "  versions               with ro: the kernel serves unchanged files alone, and an open file keeps its content\n"
@@ -486,7 +487,7 @@ void options_read(int argc, char **argv, const struct launch *launch, struct opt
     title_end = argv[argc - 1] + strlen(argv[argc - 1]);
     for (int option; (option = getopt_long(argc, argv, "fho:V", long_options, NULL)) != -1;) {
         if (option == 'h' || option == 'V') {
-            fputs(option == 'h' ? help : "pactfs " PACT_VERSION "\n", stdout);
+            help_print(stdout, 0, option == 'h' ? help : "pactfs " PACT_VERSION);
             exit(0);
         } else if (option == 'f') {
             options->foreground = true;

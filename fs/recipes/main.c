@@ -11,6 +11,7 @@
 #include "fs/recipes/recipes.h"
 #include "proto/base/limits.h"
 #include "proto/os/descriptors.h"
+#include "proto/os/help_text.h"
 
 #define PREFIX "pactfs-"
 
@@ -37,21 +38,23 @@ static const struct recipe *recipe_behind(const char *program)
 static void print_recipe_usage(const struct recipe *recipe, FILE *to)
 {
     if (recipe != NULL) {
-        fprintf(to, "usage: %s %s\n", recipe->name, recipe->arguments);
+        help_print_usage(to, pathname_format("usage: %s", recipe->name).text, recipe->arguments);
         return;
     }
     fputs("usage: pactfs-recipes NAME [ARGUMENT...]\nEach recipe is also the command pactfs-NAME, and has --help:\n",
           to);
     for (recipe = recipes; recipe->name != NULL; recipe++)
-        fprintf(to, "  %s\n", recipe->name);
+        fprintf(to, "  %-18s %s\n", recipe->name, recipe->summary);
 }
 
 static void print_recipe_help(const struct recipe *recipe)
 {
     print_recipe_usage(recipe, stdout);
-    if (recipe != NULL)
-        printf("\n%s\n\nExample:\n  " PREFIX "%s %s\n\nSee " PREFIX "%s(1).\n", recipe->description, recipe->name,
-               recipe->example, recipe->name);
+    if (recipe == NULL)
+        return;
+    putchar('\n');
+    help_print(stdout, 0, recipe->description);
+    printf("\nExample:\n  " PREFIX "%s %s\n\nSee " PREFIX "%s(1).\n", recipe->name, recipe->example, recipe->name);
 }
 
 static void exit_as_signalled(int number)

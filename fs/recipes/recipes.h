@@ -9,11 +9,10 @@
 #include "fs/recipes/base/arguments.h"
 #include "fs/recipes/base/mounted.h"
 
-enum { WRONG_ARGUMENTS = -1 }; /* EXIT_USAGE could also be the status of a job. */
-
 struct recipe {
     const char *name;
     int (*run)(char **words);
+    const char *summary; /* The summary must fit its one line in the overview. */
     const char *arguments, *description, *example;
 };
 extern const struct recipe recipes[]; /* The last row has no name. */

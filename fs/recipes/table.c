@@ -7,6 +7,7 @@ const struct recipe recipes[] = {
     {
         .name = "barrier",
         .run = recipe_barrier,
+        .summary = "Blocks all hosts until the barrier is lifted.",
         .arguments = "NODE raise | wait | lift",
         .description = "`wait` blocks on every host from `raise` until `lift`.",
         .example = "/mnt/pact/maintenance wait && serve.sh",
@@ -14,6 +15,7 @@ const struct recipe recipes[] = {
     {
         .name = "config-reload",
         .run = recipe_config_reload,
+        .summary = "Runs a command after each change of a file.",
         .arguments = "FILE COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND now, and again after each finished change of FILE on any host.\n"
                        "A failed COMMAND is repeated after 5 seconds.",
@@ -22,6 +24,7 @@ const struct recipe recipes[] = {
     {
         .name = "config-render",
         .run = recipe_config_render,
+        .summary = "Generates a local file from a directory.",
         .arguments = "[--template TEMPLATE] [--check CHECK] [--reload RELOAD] [--settle SECONDS] DIRECTORY FILE "
                      "COMMAND [ARGUMENT...]",
         .description = "Keeps the local FILE equal to what COMMAND prints. COMMAND runs in DIRECTORY,\n"
@@ -30,11 +33,12 @@ const struct recipe recipes[] = {
                        "  --check CHECK        a shell command that must accept the new file, which is $1\n"
                        "  --reload RELOAD      a shell command that runs after FILE has changed\n"
                        "  --settle SECONDS     how long DIRECTORY must be quiet after a change (default 1)",
-        .example = "--reload 'systemctl reload nginx' /mnt/pact/web site.conf cat nginx.conf",
+        .example = "--reload 'systemctl reload nginx' \\\n    /mnt/pact/web site.conf cat nginx.conf",
     },
     {
         .name = "cron-once",
         .run = recipe_cron_once,
+        .summary = "Runs a cron job on one of many hosts.",
         .arguments = "DIRECTORY COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND on one of the hosts that call this recipe in the same minute.\n"
                        "Two runs never overlap.",
@@ -43,6 +47,7 @@ const struct recipe recipes[] = {
     {
         .name = "double-barrier",
         .run = recipe_double_barrier,
+        .summary = "Starts and ends the jobs of a group together.",
         .arguments = "DIRECTORY COUNT COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND when COUNT participants have arrived, and returns when all have ended.",
         .example = "/mnt/pact/step7 2 compute.sh",
@@ -50,6 +55,7 @@ const struct recipe recipes[] = {
     {
         .name = "group-membership",
         .run = recipe_group_membership,
+        .summary = "Joins, lists or watches a group.",
         .arguments = "DIRECTORY join NAME COMMAND [ARGUMENT...] | list | watch",
         .description = "  join   lists NAME as a member while COMMAND runs\n"
                        "  list   prints the members\n"
@@ -59,6 +65,7 @@ const struct recipe recipes[] = {
     {
         .name = "leader-election",
         .run = recipe_leader_election,
+        .summary = "Runs a command on the elected leader.",
         .arguments = "[-o] DIRECTORY [COMMAND [ARGUMENT...]]",
         .description = "Runs COMMAND when this candidate leads. The variable TOKEN has a fencing token.\n"
                        "Without COMMAND, prints the leader.\n" ORPHANS_HELP,
@@ -67,6 +74,7 @@ const struct recipe recipes[] = {
     {
         .name = "priority-queue",
         .run = recipe_priority_queue,
+        .summary = "Hands items to workers by priority.",
         .arguments = "DIRECTORY put 0…9 | work COMMAND [ARGUMENT...]",
         .description = "  put   adds the standard input as an item; priority 0 goes first, and 9 goes last\n"
                        "  work  runs COMMAND for each item, with the item on standard input",
@@ -75,6 +83,7 @@ const struct recipe recipes[] = {
     {
         .name = "queue-lock",
         .run = recipe_queue_lock,
+        .summary = "Runs a command under a fair lock.",
         .arguments = "[-o] DIRECTORY COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND under a lock. The contenders of all hosts get the lock in the order\n"
                        "of arrival. COMMAND is ended if the lock is lost.\n" ORPHANS_HELP,
@@ -83,6 +92,7 @@ const struct recipe recipes[] = {
     {
         .name = "semaphore",
         .run = recipe_semaphore,
+        .summary = "Limits how many commands run at once.",
         .arguments = "[-o] DIRECTORY COUNT COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND when fewer than COUNT other commands run, in the order of arrival.\n" ORPHANS_HELP,
         .example = "/mnt/pact/locks/downloads 3 fetch.sh",
@@ -90,14 +100,16 @@ const struct recipe recipes[] = {
     {
         .name = "service-discovery",
         .run = recipe_service_discovery,
+        .summary = "Keeps a list of servers for nginx up to date.",
         .arguments = "REGISTRY FILE [COMMAND [ARGUMENT...]]",
         .description = "Keeps a line \"server ADDRESS; # NAME\" for each entry of REGISTRY in the local FILE.\n"
                        "Runs COMMAND after each change of FILE.",
-        .example = "/mnt/pact/services/web upstream.conf systemctl reload nginx",
+        .example = "/mnt/pact/services/web upstream.conf \\\n    systemctl reload nginx",
     },
     {
         .name = "service-registry",
         .run = recipe_service_registry,
+        .summary = "Registers, lists or watches services.",
         .arguments = "DIRECTORY register NAME ADDRESS | run [--check CHECK [--interval SECONDS]] NAME ADDRESS "
                      "COMMAND... | remove NAME | list | watch",
         .description = "  register  lists a service until this mount's session ends\n"
@@ -107,11 +119,12 @@ const struct recipe recipes[] = {
                        "  remove    removes an entry\n"
                        "  list      prints the name and the address of each service\n"
                        "  watch     prints the list now, and after each change",
-        .example = "/mnt/pact/services/web run web1 10.0.0.7:8080 serve.sh",
+        .example = "/mnt/pact/services/web \\\n    run web1 10.0.0.7:8080 serve.sh",
     },
     {
         .name = "shared-lock",
         .run = recipe_shared_lock,
+        .summary = "Runs a command as a reader or as the only writer.",
         .arguments = "[-o] DIRECTORY read|write COMMAND [ARGUMENT...]",
         .description =
             "Runs COMMAND among other readers, or alone as a writer, in the order of arrival.\n" ORPHANS_HELP,
@@ -120,6 +133,7 @@ const struct recipe recipes[] = {
     {
         .name = "two-phase-commit",
         .run = recipe_two_phase_commit,
+        .summary = "Collects votes, and decides to commit or abort.",
         .arguments = "DIRECTORY coordinate COUNT | vote NAME yes|no",
         .description = "  coordinate  waits for the votes of COUNT participants, and decides\n"
                        "  vote        votes, and waits for the decision\n"
@@ -129,6 +143,7 @@ const struct recipe recipes[] = {
     {
         .name = "work-queue",
         .run = recipe_work_queue,
+        .summary = "Hands items to workers in order.",
         .arguments = "DIRECTORY put [NAME] | work COMMAND [ARGUMENT...]",
         .description = "  put   adds the standard input as an item, whose name begins with NAME\n"
                        "  work  runs COMMAND for each item, with the item on standard input\n"

@@ -12,21 +12,23 @@
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "proto/os/config.h"
+#include "proto/os/help_text.h"
 #include "proto/os/report.h"
 #include "proto/os/stderr_line.h"
 #include "replica/pactd/options_internal.h"
 
 static const char help[] =
-    "Usage: pactd [--id N] --data DIR --ensemble ID=HOST:PEERPORT:CLIENTPORT[,...] [OPTION...]\n"
+    "Usage: pactd [--id N] --data DIR --ensemble LIST [OPTION...]\n"
     "\n"
-    "Runs a replica of pactfs, which stores the tree and serves mounts. pactd stays in the foreground, logs to\n"
+    "Runs a replica of pactfs, which stores the tree and serves mounts. pactd stays in the foreground, logs to "
     "standard error, and exits cleanly on SIGTERM, SIGINT or SIGHUP.\n"
     "\n"
     "Identity and addresses:\n"
     "  --id N                 this replica's id, from 1 to 255 (default: the member that has this host's name)\n"
     "  --id ordinal           the number at the end of the host name, plus one: name-0 has the id 1\n"
     "  --data DIR             the directory for the log and the snapshots; a missing directory is created\n"
-    "  --ensemble LIST        all members; write an IPv6 address in brackets, as in 1=[::1]:7281:7181\n"
+    "  --ensemble LIST        all members, as ID=HOST:PEERPORT:CLIENTPORT[,...]; write an IPv6 address in brackets, as "
+    "in 1=[::1]:7281:7181\n"
     "  --key FILE             replica.key from `pactctl keygen`; required unless every address is loopback\n"
     "  --listen HOST          listen on this address instead of the one in LIST; 0.0.0.0 or :: means all\n"
     "\n"
@@ -46,10 +48,10 @@ static const char help[] =
     "\n"
     "Repair (each option takes effect only once):\n"
     "  --restore FILE         start a new ensemble from this file of `pactctl backup`\n"
-    "  --adopt                record a new address, or take over the data directory of another replica;\n"
-    "                         writes that only the lost members acknowledged may be lost\n"
-    "  --recover              continue as an ensemble of one member after the majority is permanently lost;\n"
-    "                         writes that only the other members acknowledged are lost\n"
+    "  --adopt                record a new address, or take over the data directory of another replica; "
+    "writes that only the lost members acknowledged may be lost\n"
+    "  --recover              continue as an ensemble of one member after the majority is permanently lost; "
+    "writes that only the other members acknowledged are lost\n"
     "\n";
 
 /* This is a second string, because C11 promises only 4,095 characters for one. */
@@ -74,13 +76,13 @@ static const char help_continued[] =
     "  --zookeeper-sasl-super NAME   give all permissions to the client with this SASL name\n"
     "  --zookeeper-require-auth      serve only clients that have authenticated by SASL\n"
     "  --zookeeper-super FILE        give all permissions to the client whose digest, USER:HASH, is in FILE\n"
-    "  --zookeeper-as NAME           restrict clients to the permissions of this principal of `pactctl grant`;\n"
-    "                                the common name (CN) of a client certificate can select another principal\n"
+    "  --zookeeper-as NAME           restrict clients to the permissions of this principal of `pactctl grant`; "
+    "the common name (CN) of a client certificate can select another principal\n"
     "  --first-epoch N               start a new ensemble with this epoch, which `pactctl import` prints\n"
     "\n"
     "  --help, --version\n"
     "\n"
-    "Each option can also be set in the environment: --log-level is PACTD_LOG_LEVEL. The command line overrides\n"
+    "Each option can also be set in the environment: --log-level is PACTD_LOG_LEVEL. The command line overrides "
     "the environment, and the environment overrides the file.\n"
     "\n"
     "Exit status: 0 after a signal, 1 if pactd cannot start or continue, 2 for an invalid option or value.\n";
@@ -257,7 +259,8 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
             continue;
         switch (option) {
         case 'h':
-            printf("%s%s", help, help_continued);
+            help_print(stdout, 0, help);
+            help_print(stdout, 0, help_continued);
             exit(0);
         case 'V':
             puts("pactd " PACT_VERSION);

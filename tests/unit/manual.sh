@@ -50,7 +50,7 @@ done
 while read -r command; do
     grep -qE "^ +pactctl $command( |$)" < <(text_of "$man/pactctl.1") ||
         fault "pactctl.1 does not tell the command $command"
-done < <(help_of pactctl | sed -nE 's/^  ([a-z]+) .*/\1/p')
+done < <(help_of pactctl | grep -oP '^  \K((host|member) )?[a-z][a-z-]+')
 while read -r option; do
     "$build/pactfs" --help | grep -qw -- "$option" || fault "pactfs --help does not tell -o $option"
 done < <(grep -oP '\x60-o \K[a-z_]+' docs/reference/pactfs.md)

@@ -385,7 +385,7 @@ int command_apply(struct tool *tool, int count, char **words)
     struct apply_job job = {.tool = tool};
     int code = parse_apply_options(&job, count, words);
     if (code == EXIT_DONE && (count - optind != 2 || *words[optind] == '\0' || count_sources(&job) > 0))
-        code = usage("apply takes a local directory and a path; see pactctl help apply");
+        code = WRONG_ARGUMENTS;
     job.directory = words[optind];
     return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[optind + 1]) : code);
 }
@@ -395,6 +395,6 @@ int command_revert(struct tool *tool, int count, char **words)
     struct apply_job job = {.tool = tool, .deletes = true};
     int code = parse_apply_options(&job, count, words);
     if (code == EXIT_DONE && (count - optind != 1 || count_sources(&job) != 1 || job.exclusions.count > 0))
-        code = usage("revert takes either --to WHEN or --from BACKUP or --undo CHANGE, and a path");
+        code = WRONG_ARGUMENTS;
     return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[optind]) : code);
 }

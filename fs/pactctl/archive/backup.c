@@ -145,12 +145,12 @@ int command_backup(struct tool *tool, int count, char **words)
     if (only_checks && may_be_stale)
         return usage("backup takes either --check or --stale");
     if (retained > 0 ? only_checks || may_be_stale || count - optind != 1 : metrics != NULL)
-        return usage("a series of backups takes --retain COUNT, perhaps --metrics FILE, and a directory");
+        return WRONG_ARGUMENTS;
     if (retained > 0) {
         const int code = add_to_series(tool, words[optind], retained);
         return metrics == NULL || series_write_metrics(metrics, code == EXIT_DONE) == EXIT_DONE ? code : EXIT_FAILED;
     }
     if (count - optind != 1)
-        return usage("backup takes a file, or - for standard %s", only_checks ? "input" : "output");
+        return WRONG_ARGUMENTS;
     return only_checks ? check_backup(tool, words[optind]) : take_backup(tool, words[optind], may_be_stale);
 }

@@ -72,7 +72,7 @@ int command_export(struct tool *tool, int count, char **words)
     if (backup != NULL && when != NULL)
         return usage("export takes either --at or --from");
     if (count - optind != 1 && count - optind != 2)
-        return usage("export takes a path, and a file for the archive or - for standard output");
+        return WRONG_ARGUMENTS;
     if (backup != NULL && is_same_file(backup, words[count - 1]))
         return usage("%s is the backup itself; give the archive another name", words[count - 1]);
     struct subtree subtree = {.path = count - optind == 2 ? words[optind] : "/", .when = when, .backup = backup};

@@ -470,8 +470,7 @@ int command_import(struct tool *tool, int count, char **words)
             import.auth_file = optarg;
     }
     if (optind == count || count - optind > 2)
-        return usage(
-            "import takes SOURCE [PATH]; SOURCE is a tar archive, or a ZooKeeper's data directory or HOST:PORT");
+        return WRONG_ARGUMENTS;
     import.source = words[optind];
     import.is_live = is_server(import.source);
     if (import.is_live) /* With this default, the clients keep their chroot. */

@@ -260,7 +260,7 @@ int command_edit(struct tool *tool, int count, char **words)
     struct editing editing = {.tool = tool, .lock = -1};
     struct runner runner;
     if (count != 2)
-        return usage("edit takes a path");
+        return WRONG_ARGUMENTS;
     editing.path = words[1];
     runner_begin(&runner);
     tool->mask = &runner.mask;

@@ -29,7 +29,7 @@ static int parse_elect(struct election *election, int count, char **words)
     }
     election->locked.guard.command = command_behind(&words[optind]);
     if (election->locked.guard.command == NULL)
-        return usage("elect takes a path and a command");
+        return WRONG_ARGUMENTS;
     election->locked.path = words[optind];
     election->locked.until_ms = NO_LIMIT_MS;
     return check_path(election->locked.path);

@@ -133,7 +133,7 @@ int command_health(struct tool *tool, int count, char **words)
         if (c == '?')
             return usage_if(option_refusal(words[0]));
     if (count != optind)
-        return usage("health takes nothing but --strict");
+        return WRONG_ARGUMENTS;
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
     if (code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY)

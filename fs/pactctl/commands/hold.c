@@ -21,7 +21,7 @@ int command_hold(struct tool *tool, int count, char **words)
             return usage_if(option_refusal(words[0]));
     guard.command = command_behind(&words[optind]);
     if (guard.command == NULL)
-        return usage("hold takes a path in a mount and a command");
+        return WRONG_ARGUMENTS;
     const char *path = words[optind];
     enum keeping keeping = KEPT_BY_LOCK; /* A worker of a queue looks for the lock of a script's job. */
     int fd = mount_lease_open(path, &keeping);

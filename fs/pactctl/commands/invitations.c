@@ -75,5 +75,5 @@ int command_invitations(struct tool *tool, int count, char **words)
         return list_invitations(tool);
     if (count == 3 && strcmp(words[1], "withdraw") == 0)
         return withdraw_invitation(tool, words[2]);
-    return usage("invitations takes nothing, or withdraw and an id");
+    return WRONG_ARGUMENTS;
 }

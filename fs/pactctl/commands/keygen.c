@@ -23,7 +23,7 @@ int command_keygen(struct tool *tool, int count, char **words)
         if (c == '?')
             return usage_if(option_refusal(words[0]));
     if (count - optind != 1)
-        return usage("keygen takes a directory");
+        return WRONG_ARGUMENTS;
     const char *directory = words[optind];
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
         return fail("%s: %s", directory, strerror(errno));

@@ -179,7 +179,7 @@ int command_ls(struct tool *tool, int count, char **words)
     list_all = count > 1 && strcmp(words[1], "-R") == 0;
     int arguments = count - (list_all ? 2 : 1);
     if (arguments > 1 || (arguments == 1 && words[count - 1][0] == '-'))
-        return usage("ls takes -R and a path");
+        return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, arguments == 1 ? words[count - 1] : "/", list_path) : code;
 }

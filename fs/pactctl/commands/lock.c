@@ -62,7 +62,7 @@ static int parse_lock(struct lock_call *call, int count, char **words)
             return usage_if(option_refusal(words[0]));
     char *const *command = command_behind(&words[optind]);
     if (command == NULL)
-        return usage("lock takes a path and a command");
+        return WRONG_ARGUMENTS;
     call->locked.path = words[optind];
     call->locked.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
     call->at_once |= wait_ms == 0;

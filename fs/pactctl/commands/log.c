@@ -149,7 +149,7 @@ int command_log(struct tool *tool, int count, char **words)
     if (code != EXIT_DONE)
         return code;
     if (count - optind > 1)
-        return usage("log takes one path at most");
+        return WRONG_ARGUMENTS;
     listing.path = optind < count ? words[optind] : "/";
     listing.query.at = where_of(listing.path);
     listing.query.depth = is_recursive || optind == count ? QUERY_ALL_BELOW : 1;

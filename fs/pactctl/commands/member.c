@@ -69,7 +69,7 @@ static int read_words(int count, char **words, struct requested_change *change)
         if (strcmp(words[i], "--observer") == 0)
             change->op.observes = true;
         else if (words[i][0] == '-' || found == 2)
-            return usage("member: unexpected argument %s; see pactctl help member", words[i]);
+            return WRONG_ARGUMENTS;
         else
             rest[found++] = words[i];
     }
@@ -77,7 +77,7 @@ static int read_words(int count, char **words, struct requested_change *change)
         if (strcmp(rest[0], verbs[verb]) == 0)
             change->op.change = (enum member_change)verb;
     if (change->op.change == 0)
-        return usage("member takes add, remove or replace, and a member; see pactctl help member");
+        return WRONG_ARGUMENTS;
     if (change->op.observes && change->op.change != MEMBER_ADD)
         return usage("member: --observer can be used only with add");
     change->spec = rest[1];

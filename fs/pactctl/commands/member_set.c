@@ -145,7 +145,7 @@ int member_set(struct tool *tool, int count, char **words)
     struct membership wanted = {0};
     struct removals removals = {0};
     if (count != 2)
-        return usage("member set takes one list of members; see pactctl help member");
+        return WRONG_ARGUMENTS;
     int code = read_voters(words[1], &wanted);
     if (code == EXIT_DONE)
         code = connect_without_tree(tool, FOR_WRITES, NULL);

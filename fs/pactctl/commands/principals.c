@@ -65,10 +65,11 @@ static void print_grants_json(const struct query_item *principal, struct reply *
 
 int command_principals(struct tool *tool, int count, char **words)
 {
+    (void)words;
     struct reply reply = {0};
     struct query_item item;
     if (count != 1)
-        return usage("%s takes nothing", words[0]);
+        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_PRINCIPALS, &reply);
     if (code == EXIT_DONE && !tool->json)
         printf("%-24s %4s %-12s %-4s %s\n", "NAME", "KEYS", "USER", "MAY", "PATH");
@@ -120,7 +121,7 @@ int command_whoami(struct tool *tool, int count, char **words)
     struct query_item item = {0};
     const char *path = count == 2 ? words[1] : "/";
     if (count > 2)
-        return usage("whoami takes at most a path");
+        return WRONG_ARGUMENTS;
     if (check_path(path) != EXIT_DONE)
         return EXIT_USAGE;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
@@ -237,10 +238,10 @@ static int run_grant(struct tool *tool, char **words, struct request *request, c
                           known && info.granted_keys > 0 ? KEY_ONLY_PENDING : KEY_NEW_OR_PENDING);
 }
 
-int principal_parse_grant(const char *command, int count, char **words, struct request *request)
+int principal_parse_grant(int count, char **words, struct request *request)
 {
     if (count != 3 || (strcmp(words[2], "r") != 0 && strcmp(words[2], "rw") != 0))
-        return usage("%s takes a name, a directory, and r or rw", command);
+        return WRONG_ARGUMENTS;
     request->grant.name = bytes_of_text(words[0]);
     request->grant.at = where_of(words[1]);
     request->grant.write = words[2][1] == 'w';
@@ -260,7 +261,7 @@ int command_grant(struct tool *tool, int count, char **words)
             return usage_if(option_refusal(words[0]));
     }
     words += optind;
-    const int code = principal_parse_grant("grant", count - optind, words, &request);
+    const int code = principal_parse_grant(count - optind, words, &request);
     return code == EXIT_DONE ? run_grant(tool, words, &request, key_path) : code;
 }
 
@@ -269,7 +270,7 @@ int command_revoke(struct tool *tool, int count, char **words)
     struct item_principal info;
     bool known;
     if (count != 2 && count != 3)
-        return usage("revoke takes a name, and optionally a directory");
+        return WRONG_ARGUMENTS;
     if (count == 3 && check_path(words[2]) != EXIT_DONE)
         return EXIT_USAGE;
     int code = principal_look_up(tool, words[1], &known, &info);
@@ -297,7 +298,7 @@ int command_rekey(struct tool *tool, int count, char **words)
         key_path = c == 'k' ? optarg : key_path;
     }
     if (count - optind != 1 || end == (key_path != NULL))
-        return usage("rekey takes a name, and either --key-out FILE or --end-old");
+        return WRONG_ARGUMENTS;
     const char *name = words[optind];
     int code = principal_look_up(tool, name, &known, &info);
     if (code != EXIT_DONE)

@@ -5,8 +5,8 @@
 
 #include "fs/pactctl/tool/ask.h"
 
-/* Reads NAME PATH r|rw into an OP_GRANT, which borrows the words. `command` names the command in a message. */
-int principal_parse_grant(const char *command, int count, char **words, struct request *request);
+/* Reads NAME PATH r|rw into an OP_GRANT, which borrows the words. Returns an exit code, or WRONG_ARGUMENTS. */
+int principal_parse_grant(int count, char **words, struct request *request);
 /* Says what a valid name is, and returns EXIT_USAGE. */
 int principal_refuse_name(const char *name);
 /* Opens a session and looks up a principal. *known says whether the principal exists. */

@@ -74,7 +74,7 @@ int command_quota(struct tool *tool, int count, char **words)
         return usage_if(option_refusal(words[0]));
     const bool sets = count - optind == 3;
     if (sets ? !read_quota(words + optind + 1, &request.set_quota) : count - optind != 1)
-        return usage("quota takes a path, and perhaps both bytes=SIZE and nodes=COUNT; 0 means no limit");
+        return WRONG_ARGUMENTS;
     const char *path = words[optind];
     if (check_path(path) != EXIT_DONE)
         return EXIT_USAGE;

@@ -83,7 +83,7 @@ static int stat_path(struct tool *tool, const char *path, bool by_pattern)
 int command_stat(struct tool *tool, int count, char **words)
 {
     if (count != 2)
-        return usage("stat takes a path");
+        return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, words[1], stat_path) : code;
 }
@@ -115,7 +115,7 @@ static int get_path(struct tool *tool, const char *path, bool by_pattern)
 int command_get(struct tool *tool, int count, char **words)
 {
     if (count != 2)
-        return usage("get takes a path");
+        return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, words[1], get_path) : code;
 }
@@ -125,10 +125,11 @@ int command_get(struct tool *tool, int count, char **words)
 /* An answer has all that was committed before, and it is this one's own that is waited for. */
 int command_sync(struct tool *tool, int count, char **words)
 {
+    (void)words;
     struct reply reply = {0};
     struct query_item item = {0};
     if (count != 1)
-        return usage("%s takes nothing", words[0]);
+        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_STATE, &reply);
     reply_next(&reply, &item);
     reply_free(&reply);
@@ -185,7 +186,7 @@ int command_sessions(struct tool *tool, int count, char **words)
     if (count == 3 && strcmp(words[1], "end") == 0)
         return sessions_end(tool, words[2]);
     if (count != 1)
-        return usage("sessions takes nothing, or end and the ID of a session");
+        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_SESSIONS, &reply);
     const bool tells_verified = has_verified_session(reply);
     if (code == EXIT_DONE && !tool->json)
@@ -199,11 +200,12 @@ int command_sessions(struct tool *tool, int count, char **words)
 
 int command_digest(struct tool *tool, int count, char **words)
 {
+    (void)words;
     struct reply reply = {0};
     struct query_item item = {0};
     char text[17];
     if (count != 1)
-        return usage("%s takes nothing", words[0]);
+        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_STATE, &reply);
     reply_next(&reply, &item);
     reply_free(&reply);

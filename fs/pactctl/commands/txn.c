@@ -129,7 +129,7 @@ static int commit(struct tool *tool, struct txn *txn)
 int command_txn(struct tool *tool, int count, char **words)
 {
     if (count != 2)
-        return usage("txn takes a file");
+        return WRONG_ARGUMENTS;
     bool standard_input = strcmp(words[1], "-") == 0;
     FILE *file = standard_input ? stdin : fopen(words[1], "r");
     if (file == NULL)

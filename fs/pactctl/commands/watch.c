@@ -539,8 +539,10 @@ int command_watch(struct tool *tool, int count, char **words)
     for (int c; (c = option_next(count, words, "+r", options)) != -1; watch.deep |= c == 'r')
         if (c != 'r' && (c != 's' || !parse_settling(optarg, &settling)))
             return usage_if(option_refusal(words[0]));
-    if (count - optind > 1 || (command != NULL ? *command == NULL : settling.quiet_ms != 0))
-        return usage("watch takes -r, a path, and a command behind --; --settle needs the command");
+    if (count - optind > 1 || (command != NULL && *command == NULL))
+        return WRONG_ARGUMENTS;
+    if (command == NULL && settling.quiet_ms != 0)
+        return usage("watch: --settle needs a command behind --");
     watch.path = optind < count ? words[optind] : "/";
     if (check_path(watch.path) != EXIT_DONE)
         return EXIT_USAGE;

@@ -169,7 +169,7 @@ int command_mkdir(struct tool *tool, int count, char **words)
         if (c != 'p')
             return usage_if(option_refusal(words[0]));
     if (optind == count)
-        return usage("mkdir takes paths");
+        return WRONG_ARGUMENTS;
     for (int i = optind; i < count; i++)
         if (check_path(words[i]) != EXIT_DONE)
             return EXIT_USAGE;

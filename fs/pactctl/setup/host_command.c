@@ -224,8 +224,7 @@ static int run_action(struct tool *tool, int count, char **words, const struct h
     if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
         return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
                                  has_option(options, 'o'));
-    return usage("host takes status, configure, upgrade, move, renumber, revoke, prune, rekey, retire-shared-key or "
-                 "restart-paths; see pactctl help host");
+    return WRONG_ARGUMENTS;
 }
 
 int command_host(struct tool *tool, int count, char **words)

@@ -177,7 +177,7 @@ int host_upgrade(struct tool *tool, const char *part, bool force, uint64_t patie
     struct host host;
     const bool is_replica = strcmp(part, "replica") == 0;
     if (is_replica ? force : strcmp(part, "mounts") != 0 || patience_ms != 0)
-        return usage("host upgrade takes either replica [--wait TIME] or mounts [--force]");
+        return WRONG_ARGUMENTS;
     int code = host_open(&host, tool, false);
     if (code == EXIT_DONE && !host.has_systemd)
         code = fail("host upgrade needs systemd, and the configuration in " DEFAULT_CONFIG_DIR);

@@ -124,7 +124,7 @@ int command_init(struct tool *tool, int count, char **words)
         if (c == '?')
             return usage_if(option_refusal(words[0]));
     if (count - optind != 1)
-        return usage("init takes the address at which other hosts reach this one");
+        return WRONG_ARGUMENTS;
     int code = place_parse(words[optind], &place);
     if (code != EXIT_DONE)
         return code;

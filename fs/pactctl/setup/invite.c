@@ -185,7 +185,7 @@ static void print_invitation(const struct tool *tool, const struct invite *invit
 
 static int parse_grant(int count, char **words, struct request *request)
 {
-    const int code = principal_parse_grant("invite --grant", count, words, request);
+    const int code = principal_parse_grant(count, words, request);
     if (code != EXIT_DONE)
         return code;
     if (strcmp(words[0], "mount") == 0)
@@ -215,7 +215,7 @@ static int parse_invite(int count, char **words, struct invite *invite)
         grants |= c == 'g';
     }
     if (grants ? invite->with_replica : count != optind)
-        return usage("invite takes either --replica, or --grant NAME PATH r|rw, or nothing");
+        return WRONG_ARGUMENTS;
     if (!grants)
         return EXIT_DONE;
     invite->grant = words + optind;

@@ -251,7 +251,7 @@ int command_restore(struct tool *tool, int count, char **words)
         restore.again |= c == 'a';
     }
     if (count - optind != 1)
-        return usage("restore takes a file of pactctl backup, or - for standard input");
+        return WRONG_ARGUMENTS;
     int code = backup_load(words[optind], &restore.backup);
     if (code != EXIT_DONE)
         return code;

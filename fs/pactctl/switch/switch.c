@@ -26,8 +26,7 @@ static int read_switch_arguments(struct switch_run *run, int count, char **words
             findings_accept(&run->findings, optarg);
     }
     if (count - optind < 1 || count - optind > 2 || *words[count - 1] == '\0')
-        return usage("%s takes ZooKeeper's zoo.cfg, and the replica's data directory unless pactd.conf names it",
-                     words[0]);
+        return WRONG_ARGUMENTS;
     run->findings.lists_all = run->is_trial;
     run->data_path = words[optind + 1];
     return zoo_cfg_read(words[optind], &run->cfg);

@@ -1,5 +1,5 @@
 /* pactctl.h - what the commands of pactctl share. A function that returns an exit code prints a message first, unless
- * the code is EXIT_DONE. */
+ * the code is EXIT_DONE or WRONG_ARGUMENTS. */
 #ifndef PACT_PACTCTL_H
 #define PACT_PACTCTL_H
 

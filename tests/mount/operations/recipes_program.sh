@@ -11,7 +11,7 @@ for program in {serve,backup,compute,worker,scheduler,encode,fetch,report,apply}
     # shellcheck disable=SC2016  # the inner shell's
     printf '#!/bin/sh\n: >"$MARK"\n' | install /dev/stdin "bin/$program"
 done
-mapfile -t names < <(pactfs-recipes --help | sed -n 's/^  //p')
+mapfile -t names < <(pactfs-recipes --help | awk '/^  / { print $1 }')
 check "there are 15 recipes" test ${#names[@]} = 15
 for name in "${names[@]}"; do
     mkdir -p "$a/$name/web" && echo text >"$a/$name/web/nginx.conf"
@@ -20,7 +20,7 @@ for name in "${names[@]}"; do
     double-barrier) mkdir -p "$a/$name/step7/other" ;;
     two-phase-commit) mkdir -p "$a/$name/tx42/votes" && ln -s commit "$a/$name/tx42/decision" ;;
     esac
-    line=$("$recipes/$name" --help | grep "^  pactfs-$name ")
+    line=$("$recipes/$name" --help | sed -n '/^Example:/,/^$/ { /^ /p }')
     MARK=$WORK/$name.ran PATH=$WORK/bin:$PATH setsid sh -c "${line//\/mnt\/pact/$a/$name}" >/dev/null 2>&1 &
     check "$line" eventually test -e "$name.ran"
     { kill -9 -- -$! && wait $!; } 2>/dev/null

@@ -67,7 +67,7 @@ exits 1 "only files, directories and symlinks" ctl apply bad /app
 exits 1 "No such file" ctl apply --delete missing /app
 exits 1 "Not a directory" ctl apply src/config /app
 exits 1 "the directory above does not exist" ctl apply src /no/app
-exits 2 "either --to WHEN or --from" ctl revert /app
+exits 2 "--to WHEN | --from" ctl revert /app
 check "nothing has changed" test "$(described)" = "$whole"
 
 echo "# somebody else is quicker"

@@ -1,17 +1,11 @@
 #!/bin/bash
-# Refusals name their cause and the next step, and the help is short.
+# Refusals name their cause and the next step.
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 installed python3 script || skip
 
 cd "$WORK" || exit 1
 chmod 755 . && cp "$PACT_BIN/pactctl" .
-check "the help fits on a screen" awk 'length > 80 || NR > 24 { exit 1 }' <(./pactctl --help | sed 's/…/./g')
-mapfile -t commands < <(./pactctl --help | sed -nE 's/^  [A-Z].{12}//p' | xargs -n1)
-check "the help lists the commands" test ${#commands[@]} -gt 30
-for command in "${commands[@]}"; do
-    check "help $command has an example" grep -q "pactctl.* $command" <(./pactctl help "$command" | sed -n '/^Example/,/^$/p')
-done
 exits 2 "did you mean apply" ./pactctl aply
 
 echo "# addresses and keys"

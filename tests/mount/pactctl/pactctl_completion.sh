@@ -30,6 +30,6 @@ completes "pactctl -s $SERVERS rm -r /app/d" /app/dir
 completes "pactctl -s $SERVERS get /app/\\$" "$(printf %q "/app/$trap_name")"
 completes "pactctl -s $SERVERS sessions /a" ""
 check "no name was carried out" test ! -e carried-out
-exits 2 "completion takes bash or zsh" pactctl completion fish
+exits 2 "completion takes bash|zsh" pactctl completion fish
 stop_pactd
 finish

@@ -77,7 +77,7 @@ gives "a copy stays with the editor's swap file" 11 kept number
 
 echo "# the rest"
 exits 1 "/nope: no such znode" ctl edit /nope
-exits 2 "edit takes a path" ctl edit
+exits 2 "edit takes PATH" ctl edit
 TMPDIR=/nowhere exits 1 "/nowhere/pactctl-" ctl edit /number
 stop_pactd
 finish

@@ -79,7 +79,7 @@ echo "# the rest"
 gives "the command knows its entry" "/one/0000000000-$(hostname)" ctl elect /one sh -c 'echo $PACTFS_ENTRY'
 status_is 7 ctl elect /one sh -c 'exit 7'
 exits 127 "nowhere: No such file" ctl elect /one nowhere
-exits 2 "elect takes a path and a command" ctl elect /one
+exits 2 "PATH COMMAND" ctl elect /one
 exits 2 "elect: unknown option -x" ctl elect -x /one true
 ctl create /file x >/dev/null
 exits 1 "/file: not a directory" ctl elect /file true

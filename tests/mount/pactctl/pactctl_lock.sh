@@ -41,8 +41,8 @@ status_is 0 ctl lock /l true
 status_is 143 ctl lock /l sh -c 'kill $$'
 exits 127 "nowhere: No such file or directory" ctl lock /l nowhere
 exits 126 "/etc/passwd: Permission denied" ctl lock /l /etc/passwd
-exits 2 "lock takes a path and a command" ctl lock /l
-exits 2 "lock takes a path and a command" ctl lock /l --
+exits 2 "PATH COMMAND" ctl lock /l
+exits 2 "PATH COMMAND" ctl lock /l --
 exits 2 "lock: -w takes a number of seconds" ctl lock -w soon /l true
 exits 2 "lock: -E takes an exit status from 0 to 255" ctl lock -E 256 /l true
 exits 2 "a path is empty" ctl lock '' true

@@ -15,7 +15,7 @@ gives "create -p" /new/way/f ctl create -p /new/way/f 1
 gives "  with a number" /new/queue/0000000000 ctl create -ps /new/queue/ x
 exits 1 "/new/way/f/g: not a directory" ctl create -p /new/way/f/g 1
 exits 1 "/new/way/f: not a directory" ctl mkdir -p /new/way/f
-exits 2 "mkdir takes paths" ctl mkdir -p
+exits 2 "mkdir takes [-p] PATH" ctl mkdir -p
 exits 2 "mkdir: unknown option -x" ctl mkdir -x /a
 exits 2 "a path is empty" ctl mkdir /ok ''
 echo "create -p /a/b/c" >"$WORK/txn"

@@ -87,8 +87,8 @@ ctl rm /app/7
 ends 1 "$PID"
 logs_now "the last change has its run" "deleted /app/7"
 check "  and it is said" grep -qx 'pactctl: /app/7 is gone' "$WORK/watching"
-exits 2 "watch takes -r, a path, and a command behind --" ctl watch /app true
-exits 2 "watch takes -r, a path, and a command behind --" ctl watch /app --
+exits 2 "[PATH] [-- COMMAND" ctl watch /app true
+exits 2 "[PATH] [-- COMMAND" ctl watch /app --
 
 # A watch follows the path over its first connection, and the znode over its second. Either can be the late one.
 for delays in 0,200 200,0; do

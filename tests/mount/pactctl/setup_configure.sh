@@ -36,7 +36,7 @@ check "a repeated setting is refused" is_refused 'given twice' "$data" 'history 
 check "too many settings are refused" is_refused 'too many' name{1..65}=1
 for name in id ensemble key adopt recover restore; do check "$name is refused" is_refused 'makes no repair' "$data" "$name = 1"; done
 exits 1 'No such file' on 1 host configure "$WORK/missing"
-exits 2 'host takes' on 1 host configure
+exits 2 'host configure takes' on 1 host configure
 
 gives "settings are taken back" true configure "$data"
 check "the file is as before" diff "$conf" "$WORK/original"

@@ -58,8 +58,8 @@ for case in a:replica client:client missing:unused old:incomplete joining:incomp
     gives "the role of $case" "${case#*:}" json 'j["role"]' < <(on "${case%:*}" -j host status)
 done
 refuses 1 "needs systemd" on a host upgrade replica --wait 1s
-refuses 2 "takes either" on a host upgrade replica --force
-refuses 2 "takes either" on a host upgrade
+refuses 2 "host upgrade takes replica" on a host upgrade replica --force
+refuses 2 "host upgrade takes replica" on a host upgrade
 refuses 2 "takes a duration" on a host upgrade replica --wait soon
 refuses 2 "the unit of a mount" on a host restart-paths cron.service
 
@@ -119,7 +119,7 @@ refuses 1 "/web" on a invite --grant web /web rw
 on a mkdir /web /other
 refuses 2 "a name has at most" on a invite --grant ../web /web rw
 refuses 2 "choose another name" on a invite --grant mount /web rw
-refuses 2 "either --replica" on a invite --replica --grant web /web rw
+refuses 2 "invite takes" on a invite --replica --grant web /web rw
 on a invite --grant web /web rw >"$WORK/web"
 status_is 0 on b invite --grant web /web rw
 check "join with a granted key" join_with web web

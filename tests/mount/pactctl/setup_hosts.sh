@@ -89,7 +89,7 @@ completes() {
     PATH=$PACT_BIN:$PATH COMP_LINE="pactctl --config-dir $WORK/1 $1" COMP_POINT=999 _pactctl
     echo "${COMPREPLY[*]}"
 }
-gives "completion of actions" "revoke rekey retire-shared-key renumber" completes "host re"
+gives "completion of actions" "renumber revoke rekey retire-shared-key restart-paths" completes "host re"
 gives "completion of names" laptop completes "host revoke lap"
 
 echo "# revoking a host"

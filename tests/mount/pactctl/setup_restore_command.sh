@@ -27,7 +27,7 @@ cp "$WORK/backup" "$WORK/early"
 head -c -1 "$WORK/backup" >"$WORK/cut"
 exits 1 "$WORK/cut" on 1 restore "$WORK/cut"
 exits 1 "configures no member" on 9 restore "$WORK/backup"
-exits 2 "restore takes a file" on 1 restore
+exits 2 "restore takes [--force | --again] FILE" on 1 restore
 restore_on 1
 check "the member has the backup" eventually shows 1 first
 check "the replica deletes its copy of the backup" eventually not has_staged 1
