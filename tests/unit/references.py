@@ -47,7 +47,7 @@ def missing(path, text):
 for name, planted in [('a.c', '/* See gone.h. */'), ('a.md', '`fs/gone/`'), ('a.md', '[a](gone)'), ('a.md', '`fs/*.gone`'),
                       ('a.md', '[a](README.md#gone)'), ('a.sh', '#' + ' tests/gone')]:
     assert list(missing(ROOT / name, planted)), f'a planted reference was not found: {planted}'
-assert not list(missing(ROOT / 'a.md', '`state.h`, `fs/mount/` and [a](README.md#install)'))
+assert not list(missing(ROOT / 'a.md', '`state.h`, `fs/mount/` and [a](README.md#limits)'))
 
 found = [f'{os.path.relpath(path, ROOT)} names {name}, which does not exist' for path in PATHS if path.is_file()
          for name in missing(path, path.read_text(errors='replace'))]

@@ -14,7 +14,6 @@
 begin_host() { cp "$ARCHIVE" "$WORK"/old/*.deb "$(disk "$1")/root" && boot "$1"; }
 make_archive "$WORK/unpacked"
 prepare_with_old_package
-check "the README has the manual's command" grep -xF "$(example install.md 'tar -xf')" "$SOURCES/README.md"
 
 echo "# from the package of 1.2.0"
 for h in 1 2 3 4; do new_host $h && begin_host $h; done

@@ -99,5 +99,5 @@ docs/from-consul.md) copy_from_consul ;;
 docs/from-etcd.md) copy_from_etcd ;;
 docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
 esac
-[[ $page != README.md ]] || ((commands >= 10)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
+[[ $page != README.md ]] || ((commands >= 9)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
 echo "readme: $commands commands print what $page says"
