@@ -11,5 +11,5 @@ check "the configuration and the rules are valid" promtool check config promethe
 check "the rules pass their tests" promtool test rules alerts_test.yml
 check "every alert has a test" diff <(alerts) <(tested_alerts)
 check "pactfs-operations(7) lists every alert" \
-    diff <(alerts) <(grep -oP '^\| \KPactfs\w+' ../../docs/monitoring.md | sort)
+    diff <(alerts) <(grep -oP 'Pactfs\w+' ../../docs/monitoring.md | sort)
 finish
