@@ -1,20 +1,5 @@
-# What ctest runs, by label:
-#   unit     tests/unit/test_*.c, each a cmocka program; tests/support has what they share
-#   threads  those of them with more than one thread, and mount.threads: ThreadSanitizer runs these
-#   scenario tests/scenario/*.txt: traces of the Zab core, played by run_scenarios (--rewrite FILE… takes what it says now)
-#   rules    tests/unit/*.sh and *.py: the layers, what the pure libraries may touch, the documentation
-#   mount    tests/mount/*/*.sh (but support/): whole programs, as root. They find the programs in $PACT_BIN and the
-#            helpers built of tests/mount/*/*.c in $PACT_TESTS
-#   legacy   tests/legacy/*.sh (but lib.sh): programs that know nothing of pactfs, on two mounts; its README.md is their table
-#   sim      tests/sim: whole ensembles in simulated time: seeds, planted bugs, the checkers themselves
-#   search   tests/search: every schedule of the Zab core within bounds
-#   released the programs in PACT_FURTHER_CHECKS
-#   default  what tests/run runs without an option; mount/labels.cmake lists the mount tests among them
-#   timed    the tests with a check that measures time, which tests/run --all runs one at a time
-#   fast     the main paths, for tests/run --fast; the target `fast` builds what they need
-#   sample   what tests/run --ci runs under the sanitizers; the target `sample` builds what they need
-#   judged   the timed tests that tests/run --ci judges
-#   fuzz     tests/fuzz/fuzz_*.c, with -DPACT_FUZZ=ON; seeds are in tests/fuzz/corpus, and seeds_*.c make some
+# Finds the tests, and gives each test the labels that its own file names. README.md explains the labels and the folders.
+# A mount test finds the programs in $PACT_BIN, and the helpers that are built of mount/*/*.c in $PACT_TESTS.
 set(sanitizer_environment
     "ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:strict_string_checks=1:detect_stack_use_after_return=0"
     "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1"
@@ -50,16 +35,31 @@ else()
 endif()
 
 add_custom_target(threads) # all that ThreadSanitizer is for
-add_custom_target(fast)
-add_custom_target(sample)
+add_custom_target(fast) # what the tests with that label need
+add_custom_target(sample) # the same
 add_custom_target(mount_programs) # what most mount tests run
 add_dependencies(mount_programs pactd pactfs pactctl pactfs-recipes)
 add_dependencies(fast mount_programs)
 add_dependencies(sample mount_programs)
-# Each of these takes more than about five seconds of a processor, or waits long, under the sanitizers.
-set(unit_long test_codec test_diff test_events test_excerpt test_learner_sim test_long_entries test_mailbox test_query_result
-              test_replica test_state_drafts test_state_locks_model test_store_corrupt test_store_power test_store_zab
-              test_subscriptions test_watches test_zab_random)
+
+# read_labels(FILE KEY): sets `labels` to the words after the key in the file's comments, and `has_key` to whether the key is there.
+set(known_labels default fast costly soak downloads unprivileged unsanitized alone timed judged essential sample slow threads
+                 reloading delays races)
+function(read_labels file key)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  file(STRINGS ${file} lines REGEX "^(#|/[*]) ${key}(:|$)")
+  string(REPLACE "${key}" "" words "${lines}")
+  string(REGEX MATCHALL "[^ ;:#/*]+" words "${words}")
+  foreach(word ${words})
+    if(NOT word IN_LIST known_labels)
+      message(FATAL_ERROR "${file}: there is no label ${word}")
+    endif()
+  endforeach()
+  set(labels "${words}" PARENT_SCOPE)
+  string(COMPARE NOTEQUAL "${lines}" "" has_key)
+  set(has_key ${has_key} PARENT_SCOPE)
+endfunction()
+
 file(GLOB unit_sources CONFIGURE_DEPENDS unit/test_*.c)
 foreach(source ${unit_sources})
   get_filename_component(name ${source} NAME_WE)
@@ -68,12 +68,13 @@ foreach(source ${unit_sources})
                                         pact_state PkgConfig::CMOCKA)
   add_test(NAME unit.${name} COMMAND ${name})
   file(STRINGS ${source} threaded REGEX "pthread_create|client_open|replica_run|embedded_start|ghosts_start|locks_new|support/(host|client_notes)[.]h")
-  set(labels unit default)
+  read_labels(${source} Label)
+  list(PREPEND labels unit default)
   file(STRINGS ${source} is_timed REGEX "assert_timed")
   if(is_timed)
     list(APPEND labels timed)
   endif()
-  if(NOT name IN_LIST unit_long)
+  if(NOT "slow" IN_LIST labels)
     list(APPEND labels sample)
     add_dependencies(sample ${name})
   endif()
@@ -176,28 +177,16 @@ target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_runtime_http pact_
 
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
-include(mount/labels.cmake)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${mount_scripts}) # for their labels
 set(if_mountable ${CMAKE_CURRENT_SOURCE_DIR}/mount/support/if_mountable)
-if(PACT_SANITIZE)
-  list(FILTER mount_scripts EXCLUDE REGEX "/compare[.]sh$") # it looks through all memory: the shadow is 16 TiB
-  list(FILTER mount_scripts EXCLUDE REGEX "/(debian_kernel|oldest_kernel.*|archive(_.*)?)[.]sh$") # they are slow enough without
-endif()
-# add_script_test(FIRST-LABEL NAME SCRIPT [VARIABLE=VALUE...]): a script gets further labels from mount/labels.cmake, from its
-# lines "# Label: NAME", and from its timed checks.
-function(add_script_test kind name script)
-  file(STRINGS ${script} labels REGEX "^# Label: ")
-  string(REPLACE "# Label: " "" labels "${labels}")
-  string(REPLACE " " ";" labels "${labels}")
+# add_script_test(KIND NAME SCRIPT LABELS [VARIABLE=VALUE...]): a script with a timed check also gets the label timed.
+function(add_script_test kind name script labels)
+  if(PACT_SANITIZE AND "unsanitized" IN_LIST labels)
+    return()
+  endif()
   file(STRINGS ${script} is_timed REGEX "(^ *|[|&] )timed [a-z_]+ ")
   if(is_timed)
     list(APPEND labels timed)
   endif()
-  foreach(label default fast essential sample judged unprivileged)
-    if(name IN_LIST ${kind}_${label})
-      list(APPEND labels ${label})
-    endif()
-  endforeach()
   list(PREPEND labels ${kind})
   list(JOIN labels "," label_text)
   if("unprivileged" IN_LIST labels)
@@ -211,21 +200,17 @@ function(add_script_test kind name script)
   if("soak" IN_LIST labels)
     set_tests_properties(${kind}.${name} PROPERTIES TIMEOUT 3600)
   endif()
-  get_filename_component(script_name ${script} NAME_WE)
-  if(script_name IN_LIST ${kind}_alone)
+  if("alone" IN_LIST labels)
     set_tests_properties(${kind}.${name} PROPERTIES RUN_SERIAL TRUE)
   endif()
 endfunction()
-# The tests of events run a second time on mounts that may not use file handles. Only the short ones do so without --soak.
-set(short_by_name fanotify ghost_arrivals ghost_border ghost_both ghost_foreign ghost_forgotten ghost_kinds ghost_links ghost_moving missed)
 foreach(script ${mount_scripts})
   get_filename_component(name ${script} NAME_WE)
-  add_script_test(mount ${name} ${script})
-  if(script MATCHES "/mount/events/|/(fidelity|borders)[.]sh$" AND NOT name MATCHES "^(unprivileged|watch_anew)$")
-    add_script_test(mount ${name}_by_name ${script} PACT_NO_HANDLES=1)
-    if(NOT name IN_LIST short_by_name)
-      set_property(TEST mount.${name}_by_name APPEND PROPERTY LABELS soak)
-    endif()
+  read_labels(${script} Label)
+  add_script_test(mount ${name} ${script} "${labels}")
+  read_labels(${script} "Also by name")
+  if(has_key)
+    add_script_test(mount ${name}_by_name ${script} "${labels}" PACT_NO_HANDLES=1)
   endif()
 endforeach()
 
@@ -233,11 +218,11 @@ file(GLOB legacy_scripts CONFIGURE_DEPENDS legacy/*.sh)
 list(FILTER legacy_scripts EXCLUDE REGEX "/lib[.]sh$")
 foreach(script ${legacy_scripts})
   get_filename_component(name ${script} NAME_WE)
-  add_script_test(legacy ${name} ${script})
+  read_labels(${script} Label)
+  add_script_test(legacy ${name} ${script} "${labels}")
 endforeach()
 
 # ThreadSanitizer also watches the real programs.
-set_property(TEST mount.threads APPEND PROPERTY LABELS threads)
 set_tests_properties(mount.threads PROPERTIES TIMEOUT 400)
 if(TEST mount.oldest_kernel_all)
   set_tests_properties(mount.oldest_kernel_all PROPERTIES TIMEOUT 21600)

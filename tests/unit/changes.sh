@@ -1,5 +1,5 @@
 #!/bin/bash
-# tests/changed finds the base of a change in a small repository, and each line of tests/costly.txt still names a test and a file.
+# tests/changed finds the base of a change in a small repository, and tests/spared chooses the costly tests by the changed files.
 # Usage: changes.sh BUILD-DIRECTORY
 set -euo pipefail
 top=$(realpath "$(dirname "$0")/../..")
@@ -7,11 +7,17 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 fault() { echo "FAIL: $*" && exit 1; }
 
+spared() { printf '%s\n' "$@" | "$top/tests/spared"; } # CHANGED-FILE...
+runs() { comm -23 <(spared README.md | sort) <(spared "$@" | sort) | xargs; } # CHANGED-FILE...
+
 (cd "$top" && find .package examples fs replica tests -type f) >"$scratch/files"
-while read -r name pattern; do
-    [[ $name != mount.* ]] || grep -q "^tests/mount/.*/${name#mount.}.sh$" "$scratch/files" || fault "there is no test $name"
-    grep -qE "$pattern" "$scratch/files" || fault "no file makes $name run"
-done < <(grep -v '^#' "$top/tests/costly.txt")
+mapfile -t files <"$scratch/files"
+[[ ! $(spared "${files[@]}") ]] || fault "no file makes these run: $(spared "${files[@]}")"
+while read -r pattern; do
+    grep -qE "$pattern" "$scratch/files" || fault "no file matches $pattern"
+done < <(sed -n 's/^# Also after a change of: //p' "$top"/tests/mount/*/*.sh)
+[[ $(runs tests/mount/ensemble/fleet.sh) == mount.fleet ]] || fault "a costly test does not run after its own change"
+[[ $(runs .package/prepare-host) == 'mount.archive mount.archive_cluster' ]] || fault "a costly test ignores its pattern"
 
 unset PACT_BASE
 export XDG_CACHE_HOME=$scratch/cache GIT_CONFIG_GLOBAL=/dev/null
@@ -26,9 +32,9 @@ commit() { # HOUR FILE
     GIT_COMMITTER_DATE="2020-01-01 $1:00:00" git -c user.name=test -c user.email=test@localhost commit -qm "$2"
 }
 
-expect() { # CASE FILES
+expect() { # CASE FILES [OPTION]
     local found
-    found=$(tests/changed | LC_ALL=C sort | xargs)
+    found=$(tests/changed "${@:3}" | LC_ALL=C sort | xargs)
     [[ $found == "$2" ]] || fault "$1: the changed files are '$found', not '$2'"
 }
 
@@ -55,3 +61,11 @@ commit 23 g
 expect "an ancestor has passed" 'f g'
 PACT_BASE=HEAD~ expect "a given base" g
 ! PACT_BASE=unknown tests/changed || fault "an unknown base is accepted"
+
+seq 20 | tee moved commented edited >/dev/null
+commit 23 h
+git mv moved there
+printf '# A comment.\n. ./library\n' >>commented
+echo code >>edited
+PACT_BASE=HEAD expect "all changes" 'commented edited there'
+PACT_BASE=HEAD expect "changes of code" edited --code

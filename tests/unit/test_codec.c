@@ -1,5 +1,6 @@
 /* The codec: what goes in comes out, field by field, for every kind of request, entry and message; and nothing that
  * comes from the wire or the disk, however hostile, crashes it or takes more than its arena. */
+/* Label: slow */
 #include "proto/codec.h"
 #include "tests/support/effort.h"
 #include "tests/support/sample.h"

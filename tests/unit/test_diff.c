@@ -3,6 +3,7 @@
  *
  * How: seeded random histories over a handful of names, so that places are fought over; a strict mirror of the first
  * tree carries the changes out and must end as the second. Then the awkward cases by name. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,7 @@
 /* Tests the events that ZooKeeper clients get for the operations of mounts and clients. After a random operation, a
  * watcher must get ZooKeeper's event for each path that differs in the tree. An entry with many operations must raise
  * the same events as those operations one by one. */
+/* Label: slow */
 #include "replica/zk/watch/events.h"
 
 #include <setjmp.h>

@@ -1,4 +1,5 @@
 /* A directory that is rebuilt with most of the tree in a scratch file must equal that directory in the full state. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -4,6 +4,7 @@
  *
  * How: a learner and a model of the replicas (tests/support/learner_sim) from one seed: first faults, then calm. Then
  * the same with one cut of the link at each message of a fixed run. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -2,6 +2,7 @@
  *
  * The tests count the steps. Processor time is compared with that of a plain entry of the same size, so that the limits
  * hold in every build. With PACT_FULL_SIZE=1 the tests take the largest sizes; use an optimised build for that. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,6 @@
 /* A replica's mailbox enforces the limits that nanomsg lacks. It limits the size of a message and the number of
  * connections. It also copes with a lack of descriptors, and with hosts that have vanished. */
+/* Label: slow */
 #include "proto/net/mailbox.h"
 #include "proto/os/descriptors.h"
 #include "tests/support/loop.h"

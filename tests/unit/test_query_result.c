@@ -1,5 +1,6 @@
 /* The result of a query must equal what the tree holds, even while entries change the tree. A hostile result must not
  * harm its reader. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
 /* A replica at work, spoken to word by word: attaching, numbering, sessions. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

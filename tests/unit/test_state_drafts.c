@@ -1,4 +1,5 @@
 /* Large files and requests: drafts, the limit of files, and how views get large content. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,7 @@
 /* Locks against the model: thousands of random requests of a few owners for a few bytes of a few znodes. After each,
  * the same result, the same holders byte by byte, the same queue, and the same waiters granted in the same order; again
  * and again the state goes through a snapshot on the way. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* Damage: every bit of every file flipped, one at a time; files cut, missing, exchanged, of another log or a newer
  * format; sectors zeroed. Each is refused with the file and the offset, or is what a torn write may leave and is cut:
  * never a wrong content. A refusal changes nothing. Damage in what only the history needs shortens the history. */
+/* Label: slow */
 #include "replica/store/format.h"
 #include "tests/support/effort.h"
 #include "tests/support/error_name.h"

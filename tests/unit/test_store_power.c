@@ -1,6 +1,7 @@
 /* Power lost at every call that a workload makes to its disk (each write, sync, rename, unlink, allocation …), and
  * at every call of the recovery that follows. Whatever of the unsynced was kept, dropped, torn or reordered: no
  * acknowledged entry, epoch or snapshot is lost, and nothing is there that was not submitted. */
+/* Label: slow */
 #include "tests/support/effort.h"
 #include "tests/support/simdisk.h"
 #include "tests/support/store_model.h"

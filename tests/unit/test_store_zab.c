@@ -2,6 +2,7 @@
  * higher ones; SNAP ahead of the log, and of a history that parts from the log; epochs and whether the replica may
  * vote. The power goes at every call to the disk; whatever of the unsynced is then kept, dropped or torn, the store
  * opens as it was before the step under way or as it is after it, takes the rest of the story, and ends alike. */
+/* Label: slow */
 #include "replica/store/format.h"
 #include "replica/store/store.h"
 #include "tests/support/simdisk.h"

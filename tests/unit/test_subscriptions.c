@@ -2,6 +2,7 @@
  * Whenever a mount has installed all its records, each of its znodes and locks must equal the replica's. Each directory
  * that is not partial must have all names. Some mounts fetch large content on demand and drop it again. Such a mount
  * must never lose content that it has not dropped. Each test prints what it covered. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,6 @@
 /* Tests the watches of ZooKeeper clients: each kind alone, random operations against a simple table, and the memory of
  * a million watches. */
+/* Label: slow */
 #include "replica/zk/watch/names.h"
 #include "replica/zk/watch/watches.h"
 

@@ -4,6 +4,7 @@
  *
  * How: ensembles of cores (tests/support/zab_tale) from seeds: first faults (power lost at any action, links reset, cut
  * and clogged in one direction, pauses, slow and full disks, disks lost, logs purged), then calm. */
+/* Label: slow */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

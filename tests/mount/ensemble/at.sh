@@ -2,6 +2,7 @@
 # .pact/at shows an earlier state of a directory to diff, cp and ls. A relative time stays fixed for one process. A
 # state that cannot be shown is refused at once, with the reason in the log. A key sees no more of the past than of the
 # present. Open past directories survive the worker's death.
+# Label: default essential
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -2,6 +2,7 @@
 # A replica comes back that missed COUNT transactions, then one with an empty disk joins COUNT znodes, while writes go on
 # through another replica's mount: what that costs these writes. COUNT is 20,000; with PACT_SOAK a million, and then the
 # 99th percentile may at most double.
+# Label: costly alone
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

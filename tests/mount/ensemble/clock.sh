@@ -1,6 +1,7 @@
 #!/bin/bash
 # Clocks that jump or disagree. TTLs and history go by elapsed time. Files are dated by the clock that most members
 # agree with, and the log, `status` and the metrics name a clock that is off.
+# Label: unprivileged
 . "$(dirname "$0")/../support/lib.sh"
 preload=$(find /usr/lib -name libfaketimeMT.so.1 -print -quit)
 check "libfaketime is there" test -n "$preload"

@@ -1,6 +1,8 @@
 #!/bin/bash
 # Replicas whose memory goes bad. The members compare their states at equal zxids: the one that differs from the
 # majority stops and says why, the others go on; started again it has what the disk has, and that is right.
+# It reads all memory of a process, and a sanitizer's shadow has 16 TiB.
+# Label: unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 
 mnt=$WORK/mnt

@@ -5,6 +5,7 @@
 # Eight writers (crash_writer.c) note the outcome of each call outside the mount, while one daemon is killed at a
 # random moment and started again; crash_check.c then compares. COUNT times each (3; with PACT_SOAK 100) for
 # pactd, for an embedded pactfs and for a plain pactfs.
+# Label: default
 . "$(dirname "$0")/../support/lib.sh"
 
 if [[ ${PACT_SOAK:-} ]]; then COUNT=${COUNT:-100}; fi

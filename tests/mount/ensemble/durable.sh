@@ -2,6 +2,7 @@
 # A change would outlast a power failure at the moment of its answer. A killed replica cannot show that, because the kernel keeps
 # what was not synced. So strace records the real calls, and durable.py judges them. Each sync begins late, so that an answer
 # that does not wait for its sync comes first.
+# Label: default
 . "$(dirname "$0")/../support/lib.sh"
 installed strace || skip
 judge=$(dirname "$0")/durable.py

@@ -2,6 +2,7 @@
 # Three replicas with keys, a mount of each: what one writes all see; replicas die, are cut down to a minority, come
 # back, lose their disks or have them damaged; and what does not belong to the ensemble is turned away with a line that
 # names both sides, while the others go on.
+# Label: default
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -4,6 +4,7 @@
 #
 # Three replicas, a mount of each; on every mount writers that note each outcome (crash_writer.c, crash_check.c). COUNT
 # times each (with PACT_SOAK 100): SIGKILL, SIGSTOP. Then followers are killed, and nobody else may notice.
+# Label: alone judged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

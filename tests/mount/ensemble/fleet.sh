@@ -1,5 +1,6 @@
 #!/bin/bash
 # One replica serves more than 1,024 mounts of one key. With PACT_SOAK, half of them come from a replica that dies.
+# Label: costly alone
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 mounts=$(limit 3000 1100)

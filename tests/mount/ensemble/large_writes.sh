@@ -1,6 +1,7 @@
 #!/bin/bash
 # Large files in an ensemble: a leader that dies between the parts of a write, a replica that lost its disk, slow links, and an
 # ensemble that is founded from a backup.
+# Label: default
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -3,7 +3,7 @@
 # three become five and three again, the leader itself is removed, an observer is given a vote. A mount that was given
 # only the first three addresses keeps working. No acknowledged write is lost or applied twice, and no write takes a
 # second.
-# Label: timed
+# Label: default fast timed essential sample
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

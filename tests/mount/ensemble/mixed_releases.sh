@@ -1,5 +1,6 @@
 #!/bin/bash
 # Checks the table "What works while releases differ" in docs/reference/releases.md, and the messages of an unfinished upgrade.
+# Label: costly
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/quotes.common
 . "$(dirname "$0")/../support/quotes.common"

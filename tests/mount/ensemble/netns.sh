@@ -7,6 +7,7 @@
 # each round all trees are the same. FOR seconds (20; with PACT_SOAK an hour), in rounds of at most ROUND (5
 # minutes): after each its load is judged and removed, so that files and disks stay within their limits. Faults from
 # SEED.
+# Label: costly alone
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What scripts could rely on in the first release (55205a6) is still there: options, commands, what they print and how they
 # exit, tokens, control files, attributes, JSON fields. Later releases add to this list and take nothing from it.
+# Label: default
 . "$(dirname "$0")/../support/lib.sh"
 
 a=$WORK/a

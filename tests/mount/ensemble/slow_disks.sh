@@ -1,6 +1,7 @@
 #!/bin/bash
 # A leader with a slow disk resigns, and the status and the metrics name that disk. An ensemble whose disks are all slow
 # elects a leader and keeps its sessions. If all disks hang, the monitors say so.
+# Label: alone
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/disks.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Replicas of release 1.2.0 send no beacons. With slow disks, an old and a new replica must still elect either one as their leader.
+# Label: costly
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/disks.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A tree at its memory limit: mounts, pactctl, imports and ZooKeeper's clients get a clear error, while reads,
 # deletions, locks and sessions go on. The limit outlives a restart and a backup.
+# Label: default
 # shellcheck disable=SC2016,SC2317  # what is given to `eval` expands there; functions are called by check
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

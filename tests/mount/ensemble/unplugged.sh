@@ -1,6 +1,7 @@
 #!/bin/bash
 # A host is unplugged (its namespace's link goes down): what its programs held is free elsewhere within the session's
 # timeout and 1 s, and never before these programs were fenced; plugged in again, the mount goes on in a new session.
+# Label: judged
 # shellcheck disable=SC2016  # what is given to `bash -c` and `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

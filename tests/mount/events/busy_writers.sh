@@ -1,6 +1,7 @@
 #!/bin/bash
 # The events of a directory keep up with its local writers, and no writer waits long for them.
-# Label: timed
+# Label: timed judged essential
+# Also by name: soak timed
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A directory that another host has moved can be entered at once, while ghosts still repeat earlier moves. The kernel fails such a
 # lookup with ESTALE if it cannot take the locks for moving its own copy of the directory at the first try.
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

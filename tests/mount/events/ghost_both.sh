@@ -3,6 +3,7 @@
 # little later, so not in the order in which they were done; but who keeps a set of names by the events of each has the
 # right one in the end. SEED=N for the same choices again.
 # Label: reloading delays
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

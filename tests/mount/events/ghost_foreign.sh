@@ -1,5 +1,6 @@
 #!/bin/bash
 # What is mounted inside the mount is not ours: a ghost neither changes it nor unmounts it.
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -2,6 +2,7 @@
 # A watch keeps only its own inode in the kernel. The kernel may forget the names around that inode, and the mount may
 # evict all that it can. The watcher must still get the same events as on tmpfs. Once the watches end, the mount evicts
 # their directories.
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

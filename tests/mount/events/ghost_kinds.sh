@@ -1,7 +1,8 @@
 #!/bin/bash
 # What a watcher is told, event by event: of each kind of change another host makes, with the cases that are easy to
 # get wrong; and of what its own host does, without anything twice.
-# Label: reloading delays
+# Label: default fast reloading delays
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -2,6 +2,7 @@
 # A watch on a file survives when another host removes or replaces one of its hard links. That holds even if a local
 # call gives the kernel the new link count just before the ghost removes the name. link(2) never finds the file
 # without links meanwhile.
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

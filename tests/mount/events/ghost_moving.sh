@@ -2,6 +2,7 @@
 # A watched directory hears every change while the directories above it are moved, by another host or by its own. The
 # ghosts leave the directory under its right name in the kernel.
 # Label: reloading delays
+# Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -3,6 +3,7 @@
 # watcher is told the difference: who follows the events has in the end the names that are there, and has been told of
 # each file's last content.
 # Label: soak
+# Also by name: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

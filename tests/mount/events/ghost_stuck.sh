@@ -1,6 +1,7 @@
 #!/bin/bash
 # Ghosts that the kernel holds, for real: behind a directory's lock, a permission listener, a local mkdir that waits
 # for the quorum. The mount goes on serving, other directories' events come, and the daemon can be stopped and killed.
+# Also by name: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Who watches what a process owns is told when that process is killed, on its own mount as on another: a mount removes
 # what the dead owned by itself, and the kernel must be told of that like of a change from elsewhere.
-# Label: reloading delays
+# Label: default reloading delays
+# Also by name: soak
 . "$(dirname "$0")/../support/lib.sh"
 start_pactd
 start_mount "$WORK/a"

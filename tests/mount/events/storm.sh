@@ -6,6 +6,8 @@
 # after the storm a change is told as soon as before it.
 #
 # MS=N: so long. RATE=N: so many offered a second by the transactions.
+# Label: costly alone
+# Also by name: soak alone
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -4,6 +4,7 @@
 # What is done meanwhile through another replica is told, once; and what is done after it.
 #
 # Three replicas; A, where it is done, at the first; B may go to any; C knows the third alone.
+# Also by name: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Another host's watcher gets IN_CLOSE_WRITE once for each writer, when the file is complete: not for a timed commit, an
 # fsync or an append, and also if nothing is left to commit at the close.
-# Label: reloading delays races
+# Label: default fast reloading delays races
 # shellcheck source=tests/mount/support/lib.sh disable=SC2016  # The writers' scripts are for the shells that run them.
 . "$(dirname "$0")/../support/lib.sh"
 

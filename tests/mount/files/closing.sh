@@ -5,6 +5,7 @@
 # Each way writes the same 13 bytes, once over an old file and once as a new one. One commit moves user.pact.version
 # by one. Other readers, on a second mount, must never see anything but the old content and the new. What is committed
 # while a file stays open is writeback.sh's: here nothing is, however slow the machine.
+# Label: fast
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

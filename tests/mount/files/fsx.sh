@@ -3,7 +3,7 @@
 # rules is fsx/model.py, and the calls are in fsx/hosts.py.
 #
 # SEEDS="N …" plays those sequences again, and COUNT=N plays so many from PACT_SEED on. WITHOUT="NAME …" leaves calls out.
-# Label: reloading delays
+# Label: fast essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/files/fsx/fsx.common

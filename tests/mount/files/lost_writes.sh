@@ -1,6 +1,7 @@
 #!/bin/bash
 # Each write that does not arrive is told: by the write, or else by the file's next fsync, and by the log and the metrics.
 # The cases are in lost_writes.py.
+# Label: default essential
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

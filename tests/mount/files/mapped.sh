@@ -1,6 +1,7 @@
 #!/bin/bash
 # All processes on one host see the same content in a mapped file at once (mapped.c), even while others read it. After
 # the close, other hosts see that content. SQLite's write-ahead log depends on this.
+# Label: default fast
 . "$(dirname "$0")/../support/lib.sh"
 needs shared_mappings || skip
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A new file whose writer is gone must not linger. Only one host would see the file, and it would block its name.
+# Label: default
 . "$(dirname "$0")/../support/lib.sh"
 
 A=$WORK/a B=$WORK/b

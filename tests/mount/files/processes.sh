@@ -4,7 +4,7 @@
 #
 # SEEDS="N …" plays those sequences again, and COUNT=N plays so many in each lane. WITHOUT="NAME …" leaves calls, shapes
 # or locks out.
-# Label: reloading delays
+# Label: default essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/files/fsx/fsx.common

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Tokens in names: each way of making a name, what becomes of it, and what is refused.
-# Label: reloading delays
+# Label: default reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

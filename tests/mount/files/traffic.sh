@@ -1,5 +1,6 @@
 #!/bin/bash
 # A host receives only the content that its calls need. The kernel counts the bytes of the mount's connections.
+# Label: essential
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 installed ss || skip

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A new file is unborn from its creation to its first commit: taken for exclusive creators everywhere at once, shown
 # only where it is being written, gone with its writer. (That a second makes one is for writeback.sh.)
-# Label: reloading delays
+# Label: default reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Writes to a file that stays open are committed each second. Others therefore see logs, pid files and lock files while
 # the program runs, and a killed program loses only its last second. No invisible file keeps a name blocked.
+# Label: fast
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"

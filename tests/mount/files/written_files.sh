@@ -1,7 +1,7 @@
 #!/bin/bash
 # Tests what remains of a killed writer's data, what readers on the writer's host see, and the option commit=0. The
 # cases are in written_files.py.
-# Label: reloading delays
+# Label: default fast reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # flock and fcntl locks are the cluster's: three hosts with one replica exclude each other as processes of one machine do
 # on a local filesystem, in the order in which they asked, and nothing that ends leaves a lock or a waiter behind.
-# Label: reloading delays
+# Label: default fast essential sample reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The alert rules of examples/monitoring pass their own tests, and every alert fires in one of those tests.
+# Label: unprivileged
 . "$(dirname "$0")/../support/lib.sh"
 command -v promtool >/dev/null || skip "promtool, from the package prometheus, is not installed"
 cd "$(dirname "$0")/../../../examples/monitoring" || exit 1

@@ -1,7 +1,8 @@
 #!/bin/bash
 # The archive, its installer and its RPM in a minimal Debian 11, whose glibc is older than the archive's. The README's first
 # look runs there as root and as an ordinary user, on this machine's kernel and on Linux 5.10.
-# Label: downloads
+# Label: costly downloads alone unsanitized
+# Also after a change of: ^\.package/(archive|apt-get|install|launcher\.c|prepare-host|rpm|pactfs\.spec)$|/archive\.common$
 # shellcheck disable=SC2016  # The root's shell expands what it is given.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/archive.common

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The role of examples/ansible installs the archive, and founds no second cluster if hosts are down, left out or reinstalled.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/ansible.common
 . "$(dirname "$0")/ansible.common"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The role of examples/ansible stops at an archive whose replica does not become healthy, and then upgrades to a working archive.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/ansible.common
 . "$(dirname "$0")/ansible.common"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A replica from the archive for arm64 runs under QEMU, in an ensemble with two replicas of this machine.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Hosts with real systemd follow the manual, with the archive. First an ensemble goes from the package of 1.2.0 to the archive,
 # one member at a time, under a writer. Then three new hosts found a cluster, free a stuck lock, and restore a backup.
-# Label: downloads
+# Label: costly downloads alone unsanitized
+# Also after a change of: ^\.package/(install|prepare-host)$
 # shellcheck disable=SC2016,SC2029 # The hosts' shells expand what they are given.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/released.common

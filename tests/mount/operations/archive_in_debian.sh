@@ -1,6 +1,6 @@
 #!/bin/bash
 # The manual's command builds the archive in a Debian chroot, and the quickstart runs with the archive's programs.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/debian.common
 . "$(dirname "$0")/debian.common"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # .package/archive-in-debian passes the sources into a real container, and the results out of it. A short script stands in for the
 # build, which archive_in_debian.sh runs.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 installed podman runc busybox || skip
 mkdir -p "$WORK"/{src/.package,image/bin}

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The archive's replica authenticates ZooKeeper clients against a KDC, with the libraries and plug-ins that it carries.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A copy of the sources in another directory gives the same archive. The sources of the archive's libraries can be collected.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/archive.common
 . "$(dirname "$0")/archive.common"

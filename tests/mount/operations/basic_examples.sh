@@ -1,5 +1,6 @@
 #!/bin/bash
 # The programs in examples/basic do what their first lines say, on several hosts.
+# Label: default
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 SEPARATE_HOSTS=1
 # shellcheck source=tests/mount/operations/recipes.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # On a machine that cannot mount, the quickstart stops before it installs or builds, and names the remedy. The tests that mount
 # are skipped there with the same remedy, except in continuous integration.
+# Label: default
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

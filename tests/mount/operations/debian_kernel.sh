@@ -1,6 +1,6 @@
 #!/bin/bash
 # debian_kernel.sh [PATTERN] runs a few tests, or the matching ones, on Debian 12's kernel, Linux 6.1.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/guest.common
 . "$(dirname "$0")/guest.common"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # cmake --install with DESTDIR puts all files below that directory. No installed file names DESTDIR or the sources.
+# Label: default
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/installed.common
 . "$(dirname "$0")/installed.common"

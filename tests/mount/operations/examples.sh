@@ -1,6 +1,7 @@
 #!/bin/bash
 # Each script of examples/ does what its first lines say: run as a user would, the recipes on two mounts.
 # All of it happens in namespaces of its own: mounts, processes, network.
+# Label: default
 set -uo pipefail
 : "${PACT_BIN:?where the programs are}"
 if [[ -z ${EXAMPLES_INSIDE:-} ]]; then

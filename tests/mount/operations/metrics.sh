@@ -1,5 +1,6 @@
 #!/bin/bash
 # A replica serves its metrics, its health and its readiness over HTTP, and nothing else. The metrics follow the load.
+# Label: default essential
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

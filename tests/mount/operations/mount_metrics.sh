@@ -1,5 +1,6 @@
 #!/bin/bash
 # The metrics in .pact/metrics follow the use of the mount, and Prometheus can parse them.
+# Label: default
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # oldest_kernel_all.sh [PATTERN] runs the mount tests and the legacy tests of --all on Linux 5.10, or the matching ones. The guest
 # has no network, so the tests that download are left out. Under emulation on two idle processors, the run takes about three hours.
-# Label: soak
+# Label: soak alone unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/guest.common
 . "$(dirname "$0")/guest.common"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs every command in the console blocks of README.md and docs/, in order. Each command must print what its page says, and
 # "…" in a page stands for anything. PAGES may name the pages. Each page has its own namespaces: mounts, processes, network.
+# Label: default
 set -euo pipefail
 : "${PACT_BIN:?where the programs are}"
 script=$(realpath "$0")

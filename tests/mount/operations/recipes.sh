@@ -1,6 +1,7 @@
 #!/bin/bash
 # Every recipe does what its help says, among processes on three hosts, and what a process that was
 # killed held or was is free or gone at once.
+# Label: default essential sample
 SEPARATE_HOSTS=1
 # shellcheck source=tests/mount/operations/recipes.common
 . "$(dirname "$0")/recipes.common"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A generated file is on the disk before it gets its name, and keeps the ACL of the file that it replaces.
+# Label: default
 # shellcheck source=tests/mount/operations/recipes.common
 . "$(dirname "$0")/recipes.common"
 cd "$WORK" || exit 1

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The program pactfs-recipes: its help and examples, wrong arguments, a bare container, and its cost while idle.
+# Label: default
 # shellcheck source=tests/mount/operations/recipes.common
 . "$(dirname "$0")/recipes.common"
 cd "$WORK" || exit 1

@@ -1,5 +1,6 @@
 #!/bin/bash
 # From a change to the reload of a real nginx, by pactctl watch and by the recipes.
+# Label: essential
 # shellcheck source=tests/mount/operations/recipes.common
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 . "$(dirname "$0")/recipes.common"

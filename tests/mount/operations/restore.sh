@@ -1,5 +1,6 @@
 #!/bin/bash
 # With pactd --restore, a new ensemble starts from a backup, whichever member is given the file.
+# Label: essential
 . "$(dirname "$0")/../support/lib.sh"
 
 backup=$WORK/backup

@@ -10,6 +10,8 @@
 #
 # With PACT_SOAK, the first members also lose power and boot in the worst order. The last member comes first, and stays
 # without a majority for longer than any timeout of a mount. The host that founded the cluster comes last.
+# Label: costly
+# Also after a change of: ^\.package/scripts/|\.service$|/nspawn\.common$
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/nspawn.common
 . "$(dirname "$0")/nspawn.common"

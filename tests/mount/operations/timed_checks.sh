@@ -1,5 +1,6 @@
 #!/bin/bash
 # A timed check is judged only with PACT_TIMED, and its mark hides no other failure. ctest runs small tests of every kind here.
+# Label: unprivileged
 # shellcheck disable=SC2016  # the small tests expand their own text
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

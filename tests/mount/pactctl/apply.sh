@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl apply and revert change only what differs, in one transaction, and keep grants, locks and ephemeral znodes.
+# Label: default essential sample
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 installed jq setfattr strace || skip

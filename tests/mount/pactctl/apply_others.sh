@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl apply and its undo beside other work, and the options for a review.
+# Label: essential
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 installed jq python3 || skip

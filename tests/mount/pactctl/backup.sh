@@ -1,6 +1,7 @@
 #!/bin/bash
 # pactctl backup writes a consistent copy of a running ensemble. The file is either complete or absent. pactctl export
 # --from takes one directory out of such a file.
+# Label: default unprivileged essential
 . "$(dirname "$0")/../support/lib.sh"
 
 backup=$WORK/backup

@@ -1,5 +1,6 @@
 #!/bin/bash
 # backup --retain goes by what is inside the files.
+# Label: essential
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 cd "$WORK" || exit 1

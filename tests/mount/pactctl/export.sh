@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl export writes an archive that any tar can read, and import restores everything from that archive.
+# Label: default essential
 # shellcheck disable=SC2016  # ZooKeeper's and Python's text is meant literally
 . "$(dirname "$0")/../support/lib.sh"
 

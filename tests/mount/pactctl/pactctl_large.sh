@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl with files of up to 16 MiB: set, get, edit, txn, export, import, backups, the history, and the limit of a file.
+# Label: unprivileged
 . "$(dirname "$0")/../support/lib.sh"
 
 cd "$WORK" || exit 1

@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl has mkdir -p and create -p, and expands wildcards as a shell does.
+# Label: default
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 

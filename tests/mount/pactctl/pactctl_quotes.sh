@@ -1,5 +1,6 @@
 #!/bin/bash
 # A value in a line of pactctl txn arrives as a shell would read it, or the line is refused.
+# Label: default unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

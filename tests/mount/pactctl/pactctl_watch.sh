@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl watch PATH -- COMMAND runs the command after changes. Runs never overlap, and the last change is never missed.
+# Label: default
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 ctl create /app >/dev/null

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The commands of pactctl do what the plain calls on a mount do, or say that they cannot.
+# Label: essential
 # shellcheck source=tests/mount/support/pactctl.common
 # shellcheck disable=SC2016  # The inner shell expands these variables.
 . "$(dirname "$0")/../support/pactctl.common"

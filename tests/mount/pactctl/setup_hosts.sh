@@ -1,6 +1,7 @@
 #!/bin/bash
 # Each host has a key of its own: invitations with tokens, the list of hosts, revoking one host, and the change from a
 # shared key.
+# Label: default
 # shellcheck source=tests/mount/support/setup.common
 . "$(dirname "$0")/../support/setup.common"
 

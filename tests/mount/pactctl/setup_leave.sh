@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl leave with --config-dir: what it refuses, what it ends and deletes, and that it can be run again.
+# Label: default
 # shellcheck source=tests/mount/support/setup.common
 . "$(dirname "$0")/../support/setup.common"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl restore with --config-dir, on one member after another: with lost data, over a running cluster, and twice.
+# Label: default
 # shellcheck source=tests/mount/support/setup.common
 . "$(dirname "$0")/../support/setup.common"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster that the last release has set up is upgraded host by host, and its hosts then get keys of their own. The
 # invitations and the mounts of that release keep working until the shared key is retired.
+# Label: costly
 # shellcheck source=tests/mount/support/setup.common
 . "$(dirname "$0")/../support/setup.common"
 # shellcheck source=tests/mount/support/released.common

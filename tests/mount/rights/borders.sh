@@ -1,6 +1,8 @@
 #!/bin/bash
 # Moves across the border of a grant reach a mount as ordinary changes: its link stays, with a plain key and with one that acts
 # as a user. A hard link from outside shows no name from outside.
+# Label: essential
+# Also by name: soak essential
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

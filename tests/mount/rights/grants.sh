@@ -1,6 +1,7 @@
 #!/bin/bash
 # Teams share an ensemble. Each team's key gives access only to what was granted, even for root. Keys are changed and
 # revoked while the other teams keep working.
+# Label: default fast
 . "$(dirname "$0")/../support/lib.sh"
 
 KEYS=$WORK/keys

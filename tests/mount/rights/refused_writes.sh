@@ -1,5 +1,6 @@
 #!/bin/bash
 # The data of a limited client's refused request stays out of the log, where it would take the room of the history.
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

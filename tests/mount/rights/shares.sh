@@ -1,6 +1,7 @@
 #!/bin/bash
 # Neither a principal that opens all the links it can get, nor connections without a key, can lock others out. The
 # replica has few descriptors, so that its ports fill quickly.
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactctl import lists every znode that cannot be stored, and warns of everything that will not work as before.
+# Label: unprivileged
 . "$(dirname "$0")/../support/lib.sh"
 
 python3 "$(dirname "$0")/import_check.py" "$WORK/snapshot.1" || fail "cannot write a snapshot"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A session with too many ephemerals for one entry ends in several. Its close is answered when all are gone, and a
 # change of leader neither revives the session nor leaves any of them.
+# Label: unprivileged
 . "$(dirname "$0")/../support/lib.sh"
 one_client_is_left() { [[ $(ctl sessions | grep -c "zk 127") == 1 ]]; }
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # ZooKeeper clients and mounts share one tree. Each side can read the other's changes, and gets their events.
+# Label: default fast essential sample
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A replica that stops answers the writes that it has. A replica that cannot serve sends its clients away, and renews no session.
+# Label: essential
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # ZooKeeper clients write values and multis of up to 16 MiB through three replicas, and list more than 64 MiB of names.
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A ZooKeeper client that exceeds a limit gets an error, the log names the limit, and nothing is changed.
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The buffers of all ZooKeeper connections together are bounded. Greedy clients are disconnected, and the others are served.
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

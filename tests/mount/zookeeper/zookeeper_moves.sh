@@ -1,6 +1,7 @@
 #!/bin/bash
 # ZooKeeper clients move between three replicas with requests in flight, while leaders die. Each request must be applied
 # at most once, and in order (zookeeper_moves.py).
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_leaders.common

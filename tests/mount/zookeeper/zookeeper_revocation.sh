@@ -1,5 +1,6 @@
 #!/bin/bash
 # Revocation covers every certificate of a client's chain. Each kind of list is obeyed, or refused when it is loaded.
+# Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

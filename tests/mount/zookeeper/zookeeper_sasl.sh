@@ -1,5 +1,6 @@
 #!/bin/bash
 # ZooKeeper clients authenticate by SASL with DIGEST-MD5. zookeeper_kerberos.sh tests Kerberos and Java's client.
+# Label: default
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Over TLS, a ZooKeeper client's certificate identifies the client. The replica's own certificate can be renewed while
 # the replica runs.
+# Label: default unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/zookeeper_clients.common
