@@ -64,6 +64,8 @@ void client_free(struct client *client)
     changes_free(&client->changes);
     inbox_free(&client->reading);
     inbox_free(&client->inbox);
+    inbox_free(&client->start.deferred);
+    missed_free(&client->missed);
     learner_output_free(&client->output);
     learner_output_free(&client->deliveries);
     learner_output_free(&client->delivering);
@@ -92,7 +94,8 @@ int client_new(const struct client_options *options, struct client **client, cha
     if (wake_fd < 0)
         return error_say(ERR_TOO_MANY, text, text_len, "eventfd: %s", strerror(errno));
     struct client *opened = mem_new(sizeof *opened);
-    opened->events = options->events;
+    client_start_open(opened, options);
+    opened->missed.complete = true;
     opened->keys = options->keys;
     opened->key_file = options->key_file;
     opened->author = options->author;

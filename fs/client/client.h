@@ -43,7 +43,7 @@ struct client_events {
     void (*idle)(void *arg);
     /* The tree was replaced by a snapshot: `before` is the old tree (freed after the return), the new one is under
      * client_lock. In the client thread, no lock held. state_diff gives the difference as changes, and
-     * client_tell_missed the changes themselves. Not called for the first tree: there was none before. */
+     * client_tell_missed the changes themselves. For the first tree only client_resume calls it, with NULL. */
     void (*resync)(void *arg, const struct state *before);
     /* In the client thread, no lock held. EXPIRED names the session that was lost; no request is taken between it and
      * the CONNECTED of the next one. */
@@ -99,6 +99,8 @@ struct client_options {
     size_t open_count;
     struct client_hint hint; /* The client takes it over, also if it cannot be opened. */
     uint64_t missed_since;   /* the zxid up to which that client has told of changes; or 0 */
+    bool defers_changes;     /* No change of the tree is told before client_hold, and none but `replaced` before
+                                client_resume. */
     /* Paths, from the view's directory, below which the view has everything. Each follows whatever gets that name, and
      * need not exist. Ends with NULL. NULL: none. */
     const char *const *keep;
@@ -141,6 +143,17 @@ int client_wait_ready(struct client *client, uint32_t timeout_ms);
 /* The same without limit, and whatever the replicas say. */
 void client_await_ready(struct client *client);
 const char *client_ready_text(const struct link_keys *keys, int code); /* such a code in words, to who has these keys */
+
+/* With client_options.defers_changes, call these two once each, after the client is ready or with a saved view.
+ *
+ * client_hold calls `changing` and `replaced`, unless the tree is a saved view. From its return on, the tree stands
+ * still, `idle` is not called, and no request, sync or subscription is answered. Heartbeats go on, and `state` still
+ * reports a lost session. The result says whether all changes between client_options.missed_since and that tree are
+ * known.
+ *
+ * After client_resume, the client thread calls `resync`, and then applies what has arrived meanwhile. */
+bool client_hold(struct client *client);
+void client_resume(struct client *client);
 
 /* --- requests --- */
 
@@ -214,7 +227,7 @@ bool client_keeps_changed(const struct client *client, const struct changes *cha
 /* Returns the keys in use, which follow client_options.key_file. In the client thread. */
 const struct link_keys *client_keys(const struct client *client);
 
-/* From `resync`, or from `replaced` for the first view: calls `tell` for each entry that lies between the old view and
+/* From `resync`: calls `tell` for each entry that lies between the old view and
  * the new one, in order, and removes from `difference` (state_diff) what these entries account for. Returns false and
  * does nothing if the entries are not known. That is so after more than LIMIT_MISSED_CHANGES changes, and for a tree
  * that is no view. */

@@ -289,7 +289,6 @@ int client_view_load(struct client *client, struct bytes records)
     client_view_follow(view, loaded);
     mutex_unlock(&client->mutex);
     client_show(client, loaded);
-    missed_free(&view->missed);
     client_view_answered(client, answered);
     return ERR_OK;
 }

@@ -229,7 +229,7 @@ static void hear_refusal(struct client *client, int code)
     mutex_unlock(&client->mutex);
 }
 
-static void on_client_message(struct client *client, struct bytes bytes)
+static void on_client_message(struct client *client, const struct inbox_item *item, struct bytes bytes)
 {
     struct message message;
     arena_reset(client->arena);
@@ -238,6 +238,8 @@ static void on_client_message(struct client *client, struct bytes bytes)
         client_broken(client, code);
         return;
     }
+    if (client_start_defers(client, message.kind, item, bytes))
+        return;
     if (message.kind == MESSAGE_REFUSED && (message.refused.code == ERR_BAD_KEY || message.refused.has_new_key) &&
         take_new_key(client))
         message.refused.code = ERR_UNREACHABLE; /* a refusal that passes */
@@ -276,6 +278,7 @@ static void on_client_up(struct client *client, uint64_t link)
     uint8_t nonce[SESSION_NONCE_BYTES], secret[SESSION_SECRET_BYTES];
     ssize_t got = getrandom(nonce, sizeof nonce, 0) + getrandom(secret, sizeof secret, 0);
     assert(got == (ssize_t)(sizeof nonce + sizeof secret));
+    inbox_free(&client->start.deferred);
     tree_load_stop(&client->tree);
     client_view_stop(client);
     mutex_lock(&client->mutex);
@@ -305,9 +308,9 @@ static void on_client_down(struct client *client, int code)
 }
 
 /* The next item, but of no link that the learner itself has dropped since. */
-static bool take_item(struct client *client, struct inbox_item *item, struct bytes *message)
+static bool take_item(struct client *client, struct inbox *inbox, struct inbox_item *item, struct bytes *message)
 {
-    while (inbox_next(&client->reading, item, message)) {
+    while (inbox_next(inbox, item, message)) {
         mutex_lock(&client->mutex);
         bool stale = item->link <= client->dropped_link;
         mutex_unlock(&client->mutex);
@@ -317,23 +320,31 @@ static bool take_item(struct client *client, struct inbox_item *item, struct byt
     return false;
 }
 
-static void take_inbox(struct client *client)
+static void take_items(struct client *client, struct inbox *inbox)
 {
     struct inbox_item item;
     struct bytes message;
-    mutex_lock(&client->mutex);
-    struct inbox swapped = client->reading;
-    client->reading = client->inbox;
-    client->inbox = swapped;
-    mutex_unlock(&client->mutex);
-    while (take_item(client, &item, &message)) {
+    while (take_item(client, inbox, &item, &message)) {
         if (item.kind == INBOX_UP)
             on_client_up(client, item.link);
         else if (item.kind == INBOX_DOWN)
             on_client_down(client, item.code);
         else
-            on_client_message(client, message);
+            on_client_message(client, &item, message);
     }
+}
+
+static void take_inbox(struct client *client)
+{
+    client_start_advance(client);
+    if (client->start.phase == START_OVER)
+        take_items(client, &client->start.deferred);
+    mutex_lock(&client->mutex);
+    struct inbox swapped = client->reading;
+    client->reading = client->inbox;
+    client->inbox = swapped;
+    mutex_unlock(&client->mutex);
+    take_items(client, &client->reading);
 }
 
 /* --- the loop --- */
@@ -425,7 +436,7 @@ bool client_turn(struct client *client, uint32_t *wait_ms)
         client->dial = NULL;
         return false;
     }
-    if (client->events.idle != NULL)
+    if (client->events.idle != NULL && client->start.phase != START_HELD)
         client->events.idle(client->events.arg);
     *wait_ms = plan_sleep(client, due_ms);
     return true;

@@ -63,18 +63,40 @@ void client_load_chunk(struct client *client, struct bytes chunk)
         client_note_progress(client, loader_nodes(client->tree.loader), client->tree.nodes);
 }
 
-/* The first tree causes no resync callback, because there is no earlier tree to compare it with. */
-void client_show(struct client *client, struct state *loaded)
+struct state *client_replace(struct client *client, struct state *loaded)
 {
     if (client->events.changing != NULL)
         client->events.changing(client->events.arg);
-    struct state *before = tree_exchange(&client->tree, loaded);
+    struct state *before = loaded != NULL ? tree_exchange(&client->tree, loaded) : NULL;
     client->view.is_saved = false;
     client_hint_clear(&client->view.hint);
     if (client->events.replaced != NULL)
         client->events.replaced(client->events.arg);
-    if (state_zxid(before) > 0 && client->events.resync != NULL)
+    return before;
+}
+
+static void forget_missed(struct client *client)
+{
+    missed_free(&client->missed);
+    client->missed.complete = true;
+}
+
+void client_resync(struct client *client, const struct state *before)
+{
+    if (client->events.resync != NULL)
         client->events.resync(client->events.arg, before);
+    forget_missed(client);
+}
+
+/* The first tree causes no resync callback, because there is no earlier tree to compare it with. */
+void client_show(struct client *client, struct state *loaded)
+{
+    missed_join(&client->missed, &client->view.missed);
+    struct state *before = client_replace(client, loaded);
+    if (client->start.phase == START_OVER && state_zxid(before) > 0)
+        client_resync(client, before);
+    else if (client->start.phase == START_OVER)
+        forget_missed(client);
     state_free(before);
     mutex_lock(&client->mutex);
     learner_loaded(client->learner, clock_boot_ms(), client->tree.state, &client->output);

@@ -65,10 +65,28 @@ void client_view_stop(struct client *client)
     rwlock_unlock(&client->tree.lock);
 }
 
+struct missed_listener {
+    struct client *client;
+    missed_told *tell;
+    void *arg;
+};
+
+/* Thousands of entries can take as long as they would have taken live, and must not cost the session. */
+static void tell_and_beat(void *arg, const struct changes *changes)
+{
+    const struct missed_listener *listener = arg;
+    struct client *client = listener->client;
+    listener->tell(listener->arg, changes);
+    mutex_lock(&client->mutex);
+    learner_keep_alive(client->learner, clock_boot_ms(), &client->output);
+    client_carry_out(client);
+    mutex_unlock(&client->mutex);
+}
+
 bool client_tell_missed(struct client *client, struct changes *difference,
                         void (*tell)(void *arg, const struct changes *changes), void *arg)
 {
-    return missed_tell(&client->view.missed, difference, tell, arg);
+    return missed_tell(&client->missed, difference, tell_and_beat, &(struct missed_listener){client, tell, arg});
 }
 
 /* --- sending subscriptions --- */
@@ -441,6 +459,8 @@ static void announce_step(struct client *client)
     const struct state *state = client->tree.state;
     const struct client_events *events = &client->events;
     struct result result = {.none = true};
+    if (client->start.phase == START_LOADS)
+        missed_note(&client->missed, step);
     if (step->changes.count > 0 && events->changes != NULL)
         events->changes(events->arg, &step->changes);
     mutex_lock(&client->mutex);

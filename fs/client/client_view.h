@@ -41,7 +41,7 @@ struct client_view {
     struct client_hint hint;   /* It is empty once the first tree is shown. */
     uint64_t last_number;      /* The number of the last subscribe request in the current round of loading. */
     unsigned rounds;           /* How many rounds of requests the loading has taken. */
-    struct missed missed;      /* The changes between the old view and the new one. */
+    struct missed missed;      /* The changes between the old view and `loading`. */
     /* The client subscribes to the whole tree, because it uses too much of it or does not know which parts it uses. */
     bool all;
     bool is_saved;             /* The tree is still client_options.saved. */

@@ -24,6 +24,15 @@ void missed_note(struct missed *missed, const struct view_step *step)
         missed_free(missed);
 }
 
+void missed_join(struct missed *missed, struct missed *later)
+{
+    if (!missed->complete || !later->complete || missed->records.len + later->records.len > LIMIT_MISSED_BYTES)
+        missed_free(missed);
+    else if (later->records.len > 0)
+        view_append(&missed->records, (struct bytes){later->records.at, later->records.len});
+    missed_free(later);
+}
+
 struct ids {
     uint64_t *list;
     size_t count, capacity;

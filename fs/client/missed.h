@@ -15,6 +15,8 @@ struct missed {
 void missed_free(struct missed *missed); /* Resets it to {0}. */
 /* Takes the changes of a step of the view that is being loaded. */
 void missed_note(struct missed *missed, const struct view_step *step);
+/* Moves the changes of `later`, which begin where those of `missed` end, to `missed`. Resets `later` to {0}. */
+void missed_join(struct missed *missed, struct missed *later);
 
 typedef void missed_told(void *arg, const struct changes *changes);
 /* If the changes are complete, calls `tell` for each entry in order and returns true. It then removes from `difference`

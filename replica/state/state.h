@@ -149,7 +149,8 @@ struct change {
 };
 
 struct changes {
-    bool for_clients; /* set by the caller, and kept: what a server of ZooKeeper's clients needs is filled as well */
+    bool for_clients;   /* set by the caller, and kept: what a server of ZooKeeper's clients needs is filled as well */
+    bool is_difference; /* state_diff has made the changes, so they may differ from what has happened */
     uint64_t zxid;
     uint64_t session; /* whose request it was; 0: the replicas' own */
     uint64_t number;

@@ -137,6 +137,7 @@ void state_diff(const struct state *before, const struct state *after, struct ch
 {
     struct mirror mirror = {.before = before, .after = after, .changes = changes};
     changes_clear(changes);
+    changes->is_difference = true;
     changes->zxid = state_zxid(after);
     changes->session = 0;
     changes->number = 0;

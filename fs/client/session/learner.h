@@ -127,6 +127,8 @@ void learner_look(struct learner *learner, uint64_t now_ms);
 void learner_tick(struct learner *learner, uint64_t now_ms, struct learner_output *output);
 /* When to call it next, at the latest. UINT64_MAX: never. */
 uint64_t learner_deadline(const struct learner *learner);
+/* Sends a heartbeat if one is due. The runtime calls it during long work that no other call interrupts. */
+void learner_keep_alive(struct learner *learner, uint64_t now_ms, struct learner_output *output);
 
 /* --- requests --- */
 

@@ -201,6 +201,12 @@ void learner_beat(struct learner *learner, struct learner_output *output)
     learner_send_waiting(learner, output); /* where answers are slow, nothing is gathered for longer */
 }
 
+void learner_keep_alive(struct learner *learner, uint64_t now_ms, struct learner_output *output)
+{
+    learner_spend_time(learner, now_ms);
+    learner_beat(learner, output);
+}
+
 static void give_up(struct learner *learner, struct learner_output *output)
 {
     if (learner->state == CLIENT_CONNECTED)

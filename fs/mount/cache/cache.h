@@ -68,10 +68,10 @@ bool cache_is_overdue(struct cache *cache, uint64_t directory, uint64_t *ticket)
 
 void cache_changing(struct cache *cache);
 void cache_changed(struct cache *cache, const struct changes *changes);
+/* After cache_replaced, the kernel may have names that are gone. So all names are overdue, until the missed changes
+ * have passed cache_changed and cache_resynced follows. If those changes are not known, the names stay overdue for
+ * CACHE_S. */
 void cache_replaced(struct cache *cache);
-/* Tells that a new worker has passed all that its predecessor has missed to cache_resynced. */
-void cache_caught_up(struct cache *cache);
-/* Takes the changes that a snapshot brought. */
-void cache_resynced(struct cache *cache, const struct changes *changes);
+void cache_resynced(struct cache *cache, bool knows_changes);
 
 #endif

@@ -67,13 +67,15 @@ static bool voids_name(const struct change *change, bool is_foreign)
     }
 }
 
-void cache_names_changed(struct cache_names *names, const struct changes *changes)
+/* During a replay, the kernel may have the znode under a later name than the one that expires. So the mark stays. */
+void cache_names_changed(struct cache_names *names, const struct changes *changes, bool is_replay)
 {
+    bool (*const is_cached)(struct inodes *, uint64_t) = is_replay ? inodes_has_name : inodes_take_name;
     const bool is_foreign = changes->session != atomic_load(&names->mount->own_session);
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
         const bool is_link = change->kind == CHANGE_CREATE; /* The file's existing name expires. */
-        if (voids_name(change, is_foreign) && inodes_take_name(names->mount->inodes, change->id))
+        if (voids_name(change, is_foreign) && is_cached(names->mount->inodes, change->id))
             queue_name(names, is_link ? change->to_parent : change->parent, is_link ? change->to_name : change->name);
     }
 }

@@ -12,8 +12,8 @@ struct cache_names *cache_names_new(struct mount *mount);
 void cache_names_free(struct cache_names *names);
 
 /* The client thread calls the next three. The first two queue names that the kernel may have cached: those that an
- * entry has removed, and the present name of a znode. */
-void cache_names_changed(struct cache_names *names, const struct changes *changes);
+ * entry has removed, and the present name of a znode. `is_replay` says that the tree is newer than the changes. */
+void cache_names_changed(struct cache_names *names, const struct changes *changes, bool is_replay);
 void cache_names_expire(struct cache_names *names, uint64_t id);
 /* Waits a moment for the queued names, unless they count as overdue `at_once`. If they are overdue then, it lends their
  * directories, and returns how many. */

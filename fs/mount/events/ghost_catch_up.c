@@ -1,5 +1,5 @@
 /* This file announces what changed while there was no worker, between the last announced change and the tree that the
- * new worker starts with. It is needed only if the replica no longer has those changes (worker/backlog.h). The old
+ * new worker starts with. It is needed only if the replica no longer has those changes (client_hold). The old
  * tree is lost, but the kernel has what matters: the path of each inode that may be watched. So for every inode that
  * changed since, we open it by number and read the descriptor's path. The rest follows from the zxids of the znodes.
  *

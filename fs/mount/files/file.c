@@ -277,8 +277,8 @@ void files_changed(struct mount *mount, const struct changes *changes)
         const struct change *change = &changes->list[i];
         if (change->kind != CHANGE_DATA && change->kind != CHANGE_CREATE && change->kind != CHANGE_DELETE)
             continue;
-        const bool lost =
-            change->kind == CHANGE_DELETE && change->unborn && changes_have(changes, CHANGE_SESSION_CLOSE);
+        const bool lost = change->kind == CHANGE_DELETE && change->unborn && !changes->is_difference &&
+                          changes_have(changes, CHANGE_SESSION_CLOSE);
         follow_file(mount, state, files_find(mount, inode_of(mount, change->id)), lost, change->put);
         follow_file(mount, state, files_find(mount, control_ino(CONTROL_DATA, change->id)), false, change->put);
     }

@@ -658,24 +658,21 @@ void owners_stop_keeping(struct mount *mount, uint64_t fh)
 
 /* --- from the client thread --- */
 
+/* A difference cannot tell a removal from a node that has left the key's grants, and has no changes of locks. */
 void owners_changed(struct mount *mount, const struct changes *changes)
 {
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
         if (change->kind == CHANGE_LOCK)
             reconsider(mount, change->id);
-        if (change->kind != CHANGE_DELETE || change->linked || (change->hidden && may_be_hidden(mount)))
+        const bool may_remain = change->hidden || changes->is_difference;
+        if (change->kind != CHANGE_DELETE || change->linked || (may_remain && may_be_hidden(mount)))
             continue;
         if (owned_forget(mount, change->id))
             mount->owners->removed_zxid = changes->zxid;
     }
-}
-
-void owners_resynced(struct mount *mount, const struct changes *difference)
-{
-    if (!may_be_hidden(mount))
-        owners_changed(mount, difference);
-    reconsider(mount, 0);
+    if (changes->is_difference)
+        reconsider(mount, 0);
 }
 
 bool owners_removed(const struct mount *mount, uint64_t zxid)

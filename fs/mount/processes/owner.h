@@ -71,9 +71,6 @@ void owners_stop_keeping(struct mount *mount, uint64_t fh);
 
 /* Forgets deleted nodes. Call it before the changes are announced. */
 void owners_changed(struct mount *mount, const struct changes *changes);
-/* Does the same for the difference between two views. A mount with a granted key keeps all its records, because a
- * missing node may only have left its grants. */
-void owners_resynced(struct mount *mount, const struct changes *difference);
 /* Returns whether the entry applied last removed a dead process's nodes. If so, the kernel does not know of the removal
  * yet, although the entry is from this mount's session. */
 bool owners_removed(const struct mount *mount, uint64_t zxid);

@@ -1,9 +1,8 @@
-/* backlog.h - passes the tree's changes on to the ghosts, and keeps those of a new worker until its ghosts have
- * started.
+/* backlog.h - passes the tree's changes on to the ghosts, and knows which of them a previous worker has announced.
  *
- * A new worker asks the replica for the changes since the last one that the previous worker had announced. If the
- * replica no longer has them, the backlog stays inactive, and the ghosts compare the kernel's names with the tree
- * instead (ghost_catch_up.c). The functions run in the client thread, except where they say otherwise. */
+ * Before a reload, busy ghosts get no further changes, so that they can finish. The next worker asks a replica for
+ * those changes. If the reload fails, this worker announces them. The functions run in the client thread, except the
+ * first two. */
 #ifndef PACT_BACKLOG_H
 #define PACT_BACKLOG_H
 
@@ -11,27 +10,22 @@
 
 /* Begins as {0}. */
 struct backlog {
-    struct mount *mount;
-    struct view_bytes records; /* VIEW_MISSED records. */
-    /* The last zxid that the previous worker announced. It is 0 without such a worker, and after the first view has
-     * come. */
-    uint64_t announced;
-    uint64_t zxid;       /* The zxid of the last changes that the ghosts got. */
-    _Atomic bool active; /* `records` has every change since the previous worker's last announcement */
+    struct view_bytes records; /* The changes that are kept from the ghosts, as VIEW_MISSED records. */
+    uint64_t announced;        /* The last zxid that the previous worker has announced, or 0. */
+    uint64_t zxid;             /* The zxid of the last changes that the ghosts got. */
     /* Any thread may set this, so that busy ghosts get no more work and can pause. client_wake_idle follows its end. */
     _Atomic bool is_held;
 };
 
-/* Returns the value for client_options.missed_since. Call it before the client is opened. A client that begins with a
- * saved view (`has_view`) has missed nothing. */
-uint64_t backlog_open(struct backlog *backlog, struct mount *mount, bool has_view);
+/* Returns the value for client_options.missed_since. Call it before the client is opened. */
+uint64_t backlog_open(struct backlog *backlog, const struct handover *handover);
 void backlog_close(struct backlog *backlog); /* Call it after the client is closed. */
 
-/* Call this when a new view has replaced the tree. For the first view, it collects the missed changes. */
-void backlog_replaced(struct backlog *backlog);
-/* Announces the changes, after those that have waited. `is_difference` is true for the result of state_diff. */
-void backlog_announce(struct backlog *backlog, const struct changes *changes, bool is_difference);
+/* Returns whether the previous worker may have left a missed entry unannounced. */
+bool backlog_is_new(const struct backlog *backlog, const struct mount *mount, const struct changes *changes);
+/* Announces the changes, after those that have waited. */
+void backlog_announce(struct backlog *backlog, struct mount *mount, const struct changes *changes);
 /* Announces the changes that have waited, and records the view's zxid as announced. */
-void backlog_idle(struct backlog *backlog);
+void backlog_idle(struct backlog *backlog, struct mount *mount);
 
 #endif

@@ -1,7 +1,7 @@
-/* Starts and stops a mount. The order at start is: client, tree, FUSE session, its loop in a thread, first answer,
- * ghosts. With -o bg or -o wait the FUSE session comes first. The order at stop is: ghosts (while the mount still
- * answers), the mountpoint, the loop, the session with the replicas, and last the kernel's descriptor, which the
- * session's final results still need. */
+/* Starts and stops a mount. The order at start is: client, tree, the previous worker's tables, FUSE session, its loop
+ * in a thread, first answer, ghosts, and last the changes that the tree has had meanwhile. With -o bg or -o wait the
+ * FUSE session comes first. The order at stop is: ghosts (while the mount still answers), the mountpoint, the loop, the
+ * session with the replicas, and last the kernel's descriptor, which the session's final results still need. */
 #include "fs/mount/worker/start.h"
 
 #include <errno.h>
@@ -273,7 +273,7 @@ static void consume_checkpoint(struct serving *serving)
     record_move(mount->record, serving->options->name, mount->mountpoint);
 }
 
-static int start_loop(struct serving *serving, char *text, size_t text_len)
+static int start_loop(struct serving *serving, bool knows_missed, char *text, size_t text_len)
 {
     struct mount *mount = &serving->mount;
     struct sigaction wake = {.sa_handler = on_wake};
@@ -296,15 +296,14 @@ static int start_loop(struct serving *serving, char *text, size_t text_len)
     if (!mount->resumed)
         cache_start(mount->cache);
     versions_settle(mount->versions);
-    code = ghosts_start(mount, mount->resumed && !atomic_load(&serving->backlog.active), &ghosts);
+    code = ghosts_start(mount, mount->resumed && !knows_missed, &ghosts);
     if (code != ERR_OK)
-        snprintf(text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
-    else
-        atomic_store(&mount->ghosts, ghosts);
-    if (code == ERR_OK && serving->checkpoint)
+        return error_say(code, text, text_len, "cannot start announcing changes at %s", mount->mountpoint);
+    atomic_store(&mount->ghosts, ghosts);
+    if (serving->checkpoint)
         consume_checkpoint(serving);
-    client_wake_idle(mount->client); /* The idle callback announces the backlog. */
-    return code;
+    client_resume(mount->client);
+    return ERR_OK;
 }
 
 /* The tree and the client can each be the first to show the end of a session. */
@@ -455,6 +454,7 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
         code = first_tree_get(serving, text, text_len);
     if (code == ERR_OK && options->embedded && geteuid())
         own_tree(&serving->mount);
+    const bool knows_missed = code == ERR_OK && client_hold(serving->mount.client);
     if (code == ERR_OK)
         code = holders_start(serving->mount.holders);
     if (code == ERR_OK)
@@ -466,7 +466,7 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     if (code == ERR_OK && !serving->early)
         code = open_session(serving, text, text_len);
     if (code == ERR_OK)
-        code = start_loop(serving, text, text_len);
+        code = start_loop(serving, knows_missed, text, text_len);
     if (serving->checkpoint)
         checkpoint_close(serving->checkpoint);
     serving->checkpoint = NULL;

@@ -1,11 +1,17 @@
 /* Handles the client's callbacks, in the client thread: it passes the tree's changes on to the parts of the mount that
- * follow them, and tracks the session. */
+ * follow them, and tracks the session.
+ *
+ * All changes take one path: on_changing, on_changed, on_tree_changes and on_told. None arrives before the worker has
+ * restored its tables and started its ghosts (client_hold). When a new tree replaces the old one, after a reconnect or
+ * in a new worker, on_replaced lets the parts read that tree. on_resync then replays the missed changes along the same
+ * path. So a part must expect changes that are older than the tree, and changes that it has seen. */
 #include <string.h>
 
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/cache/cache.h"
+#include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/cache/unused.h"
 #include "fs/mount/events/ghost.h"
@@ -40,24 +46,16 @@ static void drop_changed_pages(struct mount *mount, const struct changes *change
 
 /* Fences the holders before the tree's changes announce that what they held is gone. The tree shows the end of a
  * session before the client reports EXPIRED. */
-static void fence_if_lost(struct serving *serving)
+static void fence_if_lost(struct serving *serving, const struct changes *changes)
 {
     struct mount *mount = &serving->mount;
-    struct session_info info;
-    uint64_t own = atomic_load(&mount->own_session);
-    if (!own || atomic_load(&serving->stopping))
-        return;
-    bool lost = !state_session(client_lock(mount->client), own, &info);
-    client_unlock(mount->client);
-    if (!lost)
-        return;
-    atomic_store(&mount->ended_session, own);
-    holders_lose(mount);
-}
-
-static struct backlog *backlog_of(struct serving *serving)
-{
-    return &serving->backlog;
+    const uint64_t own = atomic_load(&mount->own_session);
+    for (size_t i = 0; i < changes->count && !atomic_load(&serving->stopping); i++) {
+        if (changes->list[i].kind != CHANGE_SESSION_CLOSE || changes->list[i].id != own)
+            continue;
+        atomic_store(&mount->ended_session, own);
+        holders_lose(mount);
+    }
 }
 
 static void on_changing(void *arg)
@@ -104,30 +102,72 @@ static void on_replaced(void *arg)
     versions_changed(mount->versions, NULL);
     cache_replaced(mount->cache);
     versions_settle(mount->versions);
-    orphans_replaced(mount);
-    backlog_replaced(backlog_of(arg));
 }
 
 static void on_tree_changes(void *arg, const struct changes *changes)
 {
-    struct mount *mount = arg;
-    if (changes_have(changes, CHANGE_SESSION_CLOSE))
-        fence_if_lost(arg);
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
+    fence_if_lost(serving, changes);
     drop_changed_pages(mount, changes);
     owners_changed(mount, changes);
     locks_changed(mount->locks, changes);
     orphans_changed(mount, changes);
     unused_changed(mount, changes);
-    saver_changes(((struct serving *)arg)->saver, changes);
-    backlog_announce(backlog_of(arg), changes, false);
+    saver_changes(serving->saver, changes);
+    backlog_announce(&serving->backlog, mount, changes);
 }
 
 static void on_told(void *arg)
 {
     struct mount *mount = arg;
-    struct ghosts *ghosts = atomic_load(&mount->ghosts);
-    if (ghosts)
-        ghosts_begin(ghosts);
+    ghosts_begin(mount->ghosts);
+}
+
+static void replay(struct serving *serving, const struct changes *changes)
+{
+    on_changing(serving);
+    on_changed(serving, changes);
+    on_tree_changes(serving, changes);
+    on_told(serving);
+}
+
+static void on_missed(void *arg, const struct changes *changes)
+{
+    struct serving *serving = arg;
+    if (backlog_is_new(&serving->backlog, &serving->mount, changes))
+        replay(serving, changes);
+}
+
+/* A new worker has no earlier tree to compare with. Its ghosts find the names that have changed (ghost_catch_up.c). */
+static void drop_inherited_pages(struct mount *mount, uint64_t since)
+{
+    struct node_stat stat;
+    for (uint64_t id = 0; inodes_next_left(mount->inodes, &id);)
+        if (mount_stat(mount, id, &stat) == ERR_OK && stat.kind == KIND_FILE && stat.mzxid > since)
+            mount_drop_pages(mount, id);
+}
+
+/* The locks read the tree first, so that no waiter gets a lock that has ended since its grant. */
+static void on_resync(void *arg, const struct state *before)
+{
+    struct serving *serving = arg;
+    struct mount *mount = &serving->mount;
+    struct changes difference = {0};
+    if (before) {
+        state_diff(before, client_lock(mount->client), &difference);
+        client_unlock(mount->client);
+    }
+    fence_if_lost(serving, &difference);
+    locks_resynced(mount->locks);
+    const bool knows_missed = client_tell_missed(mount->client, &difference, on_missed, serving);
+    if (before)
+        replay(serving, &difference);
+    else if (!knows_missed && mount->resumed)
+        drop_inherited_pages(mount, serving->backlog.announced);
+    orphans_replaced(mount);
+    cache_resynced(mount->cache, knows_missed || before);
+    changes_free(&difference);
 }
 
 /* A saved view wakes the path units only once. Otherwise systemd would retry forever a path that the view lacks. */
@@ -151,53 +191,29 @@ static void look_at_root(struct serving *serving)
     serving->has_lost_root = is_gone;
 }
 
-/* Unsubscribes from unused nodes, but not while the mount starts: it still needs its root and what the previous worker
- * left. */
+/* The ghosts are missing only while the mount waits for its first tree. */
 static void on_idle(void *arg)
 {
     struct serving *serving = arg;
     struct mount *mount = &serving->mount;
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
-    versions_settle(mount->versions);
-    backlog_idle(backlog_of(arg));
-    if (ghosts)
-        stale_opens_watch(mount);
-    pauses_resume_due(mount->pauses);
-    drain_client_idle(&serving->drain);
     if (serving->in_use)
         outage_look(&serving->outage, mount, ghosts);
-    if (ghosts && mount->root != ROOT_ID)
+    if (!ghosts)
+        return;
+    versions_settle(mount->versions);
+    backlog_idle(&serving->backlog, mount);
+    stale_opens_watch(mount);
+    pauses_resume_due(mount->pauses);
+    drain_client_idle(&serving->drain);
+    if (mount->root != ROOT_ID)
         look_at_root(serving);
-    if (ghosts)
-        wake_path_units(serving, ghosts);
-    if (!ghosts || !ghosts_caught_up(ghosts))
+    wake_path_units(serving, ghosts);
+    if (!ghosts_caught_up(ghosts))
         return;
     orphans_sweep(mount);
     contents_drop(mount);
     unused_unsubscribe(mount);
-}
-
-static void on_missed(void *arg, const struct changes *changes)
-{
-    struct mount *mount = arg;
-    owners_changed(mount, changes);
-    backlog_announce(backlog_of(arg), changes, false);
-}
-
-static void on_resync(void *arg, const struct state *before)
-{
-    struct mount *mount = arg;
-    struct changes changes = {0};
-    fence_if_lost(arg);
-    state_diff(before, client_lock(mount->client), &changes);
-    client_unlock(mount->client);
-    cache_resynced(mount->cache, &changes);
-    drop_changed_pages(mount, &changes);
-    client_tell_missed(mount->client, &changes, on_missed, mount);
-    owners_resynced(mount, &changes);
-    locks_resynced(mount->locks);
-    backlog_announce(backlog_of(arg), &changes, true);
-    changes_free(&changes);
 }
 
 static void lose_kept_directory(struct handle *handle, void *unused)

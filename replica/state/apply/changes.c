@@ -33,6 +33,7 @@ void changes_clear(struct changes *changes)
         free(changes->outcomes[i].name);
     changes->count = changes->outcome_count = 0;
     changes->taken = 0;
+    changes->is_difference = false;
 }
 
 bool change_is_of_tree(const struct change *change)
