@@ -166,6 +166,11 @@ static bool may_change(struct model *model, const struct model_node *node)
 static void change_kind(struct model *model, struct model_node *node)
 {
     bool directory = node->s.kind == KIND_FILE;
+    if (node->s.unborn_of != 0)
+        model_changed(model, node);
+    if (node->s.unborn_of != 0 && model->version >= 14)
+        model_listing_changed(model, node->s.parent);
+    node->s.unborn_of = 0;
     node->s.kind = directory ? KIND_DIRECTORY : KIND_FILE;
     node->s.mode = directory ? (node->s.mode & 0666) | (node->s.mode & 0444) / 4 : node->s.mode & 0666;
     node->s.id = node->name_id = model->tree.next_id++;

@@ -166,6 +166,22 @@ static void test_a_backup_must_be_in_the_directory(void **arg)
     assert_string_equal(story_acl(story, "f"), "");
 }
 
+/* Only a file can be uncommitted. A directory would fail the load of a snapshot, and the close of the editor's session.
+ */
+static void test_an_imported_child_commits_the_new_file(void **arg)
+{
+    struct story *story = *arg;
+    assert_int_equal(move(story, "znode", "znode~"), ERR_OK);
+    assert_int_equal(create_after(story, "znode", story->result.id), ERR_OK);
+    const struct op_restore child = {.create = client_create("znode/child", "y", acl_of(list)).create};
+    assert_int_equal(story_apply(story, (struct request){.kind = OP_RESTORE, .restore = child}), ERR_OK);
+    assert_int_equal(story_stat(story, "znode").unborn_of, 0);
+    assert_int_equal(story_stat(story, "").unborn_children, 0);
+    story_reload(story);
+    assert_int_equal(story_close(story, EDITOR), ERR_OK);
+    assert_string_equal(story_text(story, "znode/child"), "y");
+}
+
 #define story_test(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -181,6 +197,7 @@ int main(void)
         story_test(test_a_refused_multi_leaves_no_trace),
         story_test(test_an_editor_makes_a_backup_first),
         story_test(test_a_backup_must_be_in_the_directory),
+        story_test(test_an_imported_child_commits_the_new_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,6 +102,8 @@ int apply_may_take(const struct apply *apply, const struct node *name);
 int apply_may_take_others(const struct apply *apply, const struct node *name, const struct host_user *user);
 /* Whether the operation lets a znode change its kind, and the znode may. */
 bool apply_may_reshape(const struct apply *apply, const struct node *node);
+/* Ends a file's being unborn, as its first write does: its name appears. Does nothing to any other znode. */
+void apply_birth(struct apply *apply, struct node *node);
 /* Puts a znode of the other kind in its place, which has all of its stat but the id. NULL: the ids are used up. */
 struct node *apply_reshape(struct apply *apply, struct node *node);
 /* Names the znode in the result. */

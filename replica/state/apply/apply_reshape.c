@@ -74,6 +74,7 @@ struct node *apply_reshape(struct apply *apply, struct node *node)
     struct node *parent = node->parent;
     if (state->next_id > LIMIT_NODE_ID)
         return NULL;
+    apply_birth(apply, node); /* A directory cannot be unborn, because it must not end with a session. */
     note(apply, CHANGE_DELETE, node);
     journal_touch(state, node);
     journal_touch(state, parent);

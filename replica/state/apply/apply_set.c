@@ -29,8 +29,7 @@ static int find_directory(struct apply *apply, struct where at, struct node **no
 
 /* --- data --- */
 
-/* The first write ends a file's being unborn: its name appears. */
-static void give_birth(struct apply *apply, struct node *node)
+void apply_birth(struct apply *apply, struct node *node)
 {
     if (node->more == NULL || node->more->attr.unborn_of == 0)
         return;
@@ -129,7 +128,7 @@ static int replace_data(struct apply *apply, struct node *node, struct data *dat
         data_unref(data);
         return code;
     }
-    give_birth(apply, node);
+    apply_birth(apply, node);
     set_data(apply, node, data, op);
     apply_result_id(apply, node);
     return ERR_OK;
@@ -154,7 +153,7 @@ static int write_data(struct apply *apply, struct node *node, const struct op_wr
     if (!has_base(node, op))
         return ERR_BASE_CHANGED;
     if (op->count == 0 && node_is_unborn(node)) {
-        give_birth(apply, node);
+        apply_birth(apply, node);
         times_set_written(apply_date(apply), node, op);
     }
     if (op->count == 0)
