@@ -178,16 +178,17 @@ static int find_reach(struct tool *tool, const char *path, bool *whole, uint64_t
     return code;
 }
 
-static int follow_part(struct tool *tool, const struct tree_load *load, struct client_options options,
-                       uint32_t *version)
+static int follow_view(struct tool *tool, const struct tree_load *load, uint32_t *version)
 {
     const char *keep[] = {"/", NULL};
-    options.view = load->path;
-    options.view_id = *load->id;
-    options.known = load->id;
-    options.known_count = 1;
-    options.keep = load->is_shallow ? NULL : keep;
-    options.content_at_open = true;
+    const struct client_options options = {.observer = !load->with_session,
+                                           .events = *load->follow,
+                                           .view = load->path,
+                                           .view_id = *load->id,
+                                           .known = load->id,
+                                           .known_count = 1,
+                                           .keep = load->is_shallow ? NULL : keep,
+                                           .content_at_open = true};
     const int code = attach(tool, &options);
     if (code == EXIT_DONE) {
         *version = state_version(client_lock(tool->client));
@@ -196,25 +197,38 @@ static int follow_part(struct tool *tool, const struct tree_load *load, struct c
     return code;
 }
 
-/* An earlier release does not say from which directory a name has come, so its clients need the whole tree. */
+/* Only old replicas need this. With `whole`, the client applies each entry itself, and so delays a state version that
+ * it does not know. Otherwise the client gets a view of everything that the key may read. */
+static int follow_everything(struct tool *tool, const struct tree_load *load, bool whole)
+{
+    const char *keep[] = {"/", NULL};
+    const struct client_options options = {.observer = !load->with_session,
+                                           .events = *load->follow,
+                                           .view = whole ? NULL : "",
+                                           .keep = whole ? NULL : keep};
+    return attach(tool, &options);
+}
+
+/* Before STATE_VERSION_SPARING, a replica may not say from which directory a name has come. */
+static int follow_path(struct tool *tool, const struct tree_load *load)
+{
+    bool whole;
+    uint32_t version = 0;
+    int code = find_reach(tool, load->path, &whole, load->id);
+    if (code == EXIT_DONE)
+        code = follow_view(tool, load, &version);
+    if (code != EXIT_DONE || version >= STATE_VERSION_SPARING)
+        return code;
+    tool_close(tool);
+    return follow_everything(tool, load, whole);
+}
+
 static int follow_tree(struct tool *tool, const struct tree_load *load)
 {
-    const char *keep[] = {"/", NULL}; /* everything that the key may read */
-    struct client_options options = {.observer = !load->with_session, .events = *load->follow};
-    bool whole = true;
-    int code = load->path != NULL ? find_reach(tool, load->path, &whole, load->id) : tool_find(tool);
-    if (code == EXIT_DONE && load->path != NULL && (load->is_shallow || *load->id != ROOT_ID)) {
-        uint32_t version = 0;
-        code = follow_part(tool, load, options, &version);
-        if (code != EXIT_DONE || version >= STATE_VERSION_SPARING)
-            return code;
-        tool_close(tool);
-    }
-    if (!whole) {
-        options.view = "";
-        options.keep = keep;
-    }
-    return code == EXIT_DONE ? attach(tool, &options) : code;
+    if (load->path != NULL)
+        return follow_path(tool, load);
+    const int code = tool_find(tool);
+    return code == EXIT_DONE ? follow_everything(tool, load, true) : code;
 }
 
 /* The replica must first build the earlier tree from its disk. */
