@@ -299,9 +299,9 @@
 #define OVERDUE_WAIT_MS        20  /* a call that may hold a directory's lock waits this long for its names to expire */
 #define LIMIT_PAGE_THREADS     16u /* threads that drop cached pages, each of which a truncation can hold up */
 #define LIMIT_INHERITED_S      2u  /* the time to find the processes that inherited a lost lock */
-#define LIMIT_KEPT_TABLES      16u /* processes of which /proc is kept open */
-#define LIMIT_KEPT_INFOS       16u /* descriptors of each */
-#define LIMIT_LOOKED_FILES     32u /* descriptors in a row that an ordinary close looks at (inquire_holds) */
+#define LIMIT_KEPT_TABLES      256u /* processes of which /proc is kept open, as far as descriptors_for_proc allows */
+#define LIMIT_KEPT_INFOS       16u  /* descriptors of each */
+#define LIMIT_LOOKED_FILES     32u  /* descriptors in a row that an ordinary close looks at (inquire_holds) */
 #define LIMIT_LOOKED_HEIRS     64u /* descendants that a close looks at; with more, the RELEASE commits an empty file */
 #define LIMIT_LOCKERS          4096u /* processes of which the mount remembers when they last took a lock */
 #define LIMIT_FAMILY           128u  /* a process and the ancestors that the mount knows of it */

@@ -51,6 +51,13 @@ size_t descriptors_for_zookeeper(void)
     return (size_t)(all >= 2 * DESCRIPTORS_OF_OTHERS ? all - DESCRIPTORS_OF_OTHERS : all / 2);
 }
 
+/* Those files only save time. Most of the limit must remain for the holders of locks, which need a pidfd each. */
+size_t descriptors_for_proc(void)
+{
+    enum { SHARE_DIVISOR = 8 };
+    return (size_t)(allowed() / SHARE_DIVISOR);
+}
+
 /* The kernel gives out the lowest free number, so the number tells how many descriptors are open at least. */
 bool descriptors_are_short(int newest, size_t reserve)
 {

@@ -22,6 +22,9 @@ enum { DESCRIPTORS_OF_OTHERS = 4096 };
 size_t descriptors_for_mounts(void);
 size_t descriptors_for_zookeeper(void);
 
+/* Returns how many descriptors a mount may spend on keeping its callers' files in /proc open. */
+size_t descriptors_for_proc(void);
+
 /* Both ports together must leave descriptors to files and other replicas. ZooKeeper's clients leave some to mounts. */
 enum { DESCRIPTORS_LEFT_BY_MOUNTS = 1024, DESCRIPTORS_LEFT_BY_ZOOKEEPER = 2048 };
 /* Returns whether `newest`, which was just opened, is among the last `reserve` descriptors of a high limit. */

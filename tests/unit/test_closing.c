@@ -6,11 +6,13 @@
 /* cmocka needs the four above */
 #include <cmocka.h>
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,6 +20,7 @@
 #include "fs/mount/processes/fdtable.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/base/limits.h"
+#include "proto/os/descriptors.h"
 
 enum { LOW = 5, HIGH = LOW + 2 * LIMIT_KEPT_INFOS }; /* descriptors: between them lie more than are kept */
 
@@ -63,9 +66,12 @@ static struct child begin_child(void)
     assert_int_equal(pipe(commands) | pipe(answers), 0);
     child.pid = fork();
     if (child.pid == 0) {
-        dup2(commands[0], 100);
-        dup2(answers[1], 101);
+        dup2(commands[0], STDIN_FILENO); /* Either end may have one of the final numbers. */
+        dup2(answers[1], STDOUT_FILENO);
+        dup2(STDIN_FILENO, 100);
+        dup2(STDOUT_FILENO, 101);
         close_range(0, 99, 0);
+        close_range(102, ~0u, 0);
         obey(100, 101);
     }
     close(commands[0]);
@@ -184,6 +190,64 @@ static void many_processes(void **unused)
     }
 }
 
+static int count_own_descriptors(void)
+{
+    int count = 0;
+    DIR *directory = opendir("/proc/self/fd");
+    assert_non_null(directory);
+    while (readdir(directory) != NULL)
+        count++;
+    closedir(directory);
+    return count;
+}
+
+/* Reads the fdinfo of `infos` descriptors in each of so many processes, under that limit of open files. Returns how
+ * many descriptors the tables then keep. A table has its pidfd, its directory fdinfo, and one for each info. */
+static int count_kept(rlim_t limit, int processes, int infos)
+{
+    struct child children[LIMIT_KEPT_TABLES + 1];
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    if (limit > usual.rlim_max)
+        skip(); /* The hard limit of open files is too low. */
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit, usual.rlim_max}), 0);
+    for (int i = 0; i < processes; i++) {
+        children[i] = begin_child();
+        for (int fd = LOW; fd < LOW + infos; fd++)
+            tell(&children[i], 'w', fd, 0);
+    }
+    struct fdtables *limited = fdtables_new();
+    const int before = count_own_descriptors();
+    for (int i = 0; i < 2 * processes; i++) {
+        struct fdtable *table = fdtables_take(limited, children[i % processes].pid);
+        for (int fd = LOW; fd < LOW + infos; fd++)
+            assert_true(fdtable_info(table, fd, &(struct fdinfo){0}));
+        fdtables_put(limited, table);
+    }
+    const int kept = count_own_descriptors() - before;
+    fdtables_free(limited);
+    for (int i = 0; i < processes; i++)
+        end_child(&children[i]);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    return kept;
+}
+
+static void many_writers_are_kept(void **unused)
+{
+    (void)unused;
+    assert_int_equal(count_kept(4096, 48, 1), 48 * 3);
+    assert_int_equal(count_kept(16384, LIMIT_KEPT_TABLES + 1, 1), LIMIT_KEPT_TABLES * 3);
+}
+
+/* Without the share, 16 full tables would use up either limit, and /proc would seem to refuse. */
+static void a_low_limit_keeps_fewer(void **unused)
+{
+    (void)unused;
+    assert_int_equal(count_kept(256, 16, LIMIT_KEPT_INFOS), 2 + LIMIT_KEPT_INFOS);
+    assert_int_equal(count_kept(DESCRIPTORS_LEAST, 16, LIMIT_KEPT_INFOS), 0);
+    assert_int_equal(count_kept(DESCRIPTORS_LEAST, 16, 2), DESCRIPTORS_LEAST / 8);
+}
+
 static void *take_own_table(void *pid)
 {
     struct fdtable *table = fdtables_take_of_thread(tables, gettid());
@@ -247,6 +311,8 @@ int main(void)
         cmocka_unit_test(more_descriptors_than_are_kept),
         cmocka_unit_test(duplicates_count_once),
         cmocka_unit_test(many_processes),
+        cmocka_unit_test(many_writers_are_kept),
+        cmocka_unit_test(a_low_limit_keeps_fewer),
         cmocka_unit_test(every_thread_has_the_table_of_its_process),
         cmocka_unit_test(taken_twice),
     };

@@ -17,8 +17,11 @@
 #include "fs/mount/processes/process.h"
 #include "proto/base/limits.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
+#include "proto/os/descriptors.h"
 
 struct fdtable {
+    struct fdtable *prev, *next; /* A search reads only these and the pid, so they share a cache line. */
     pid_t pid;
     int pidfd; /* -1 if there is no such process, or if it has ended. */
     uint64_t identity;
@@ -34,20 +37,21 @@ struct fdtable {
         int fd, file; /* a descriptor of the process, and its open fdinfo file */
     } infos[LIMIT_KEPT_INFOS];
     size_t opened; /* How many were ever opened. A new one replaces the oldest. */
-    struct fdtable *prev, *next;
 };
 
 struct fdtables {
     struct mutex lock;
     struct fdtable *kept; /* The most recently used comes first. */
     unsigned count;
-    int loadavg; /* /proc/loadavg, or -1 */
+    size_t descriptors, descriptors_max; /* How many of the mount's descriptors the kept tables hold, and may hold. */
+    int loadavg;                         /* /proc/loadavg, or -1 */
 };
 
 struct fdtables *fdtables_new(void)
 {
     struct fdtables *tables = mem_new(sizeof *tables);
     mutex_init(&tables->lock, RANK_FDTABLES);
+    tables->descriptors_max = descriptors_for_proc();
     tables->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
     return tables;
 }
@@ -61,13 +65,18 @@ pid_t fdtables_newest_pid(const struct fdtables *tables)
     return last ? (pid_t)strtol(last, NULL, 10) : 0;
 }
 
-void fdtables_free(struct fdtables *tables)
+static void close_all(struct fdtable *list)
 {
     struct fdtable *table, *next;
-    DL_FOREACH_SAFE(tables->kept, table, next)
+    DL_FOREACH_SAFE(list, table, next)
     {
         fdtable_close(table);
     }
+}
+
+void fdtables_free(struct fdtables *tables)
+{
+    close_all(tables->kept);
     if (tables->loadavg >= 0)
         close(tables->loadavg);
     mutex_destroy(&tables->lock);
@@ -95,16 +104,29 @@ void fdtable_close(struct fdtable *table)
     free(table);
 }
 
+/* The result cannot change while the table is kept, because nobody uses a kept table. */
+static size_t count_descriptors(const struct fdtable *table)
+{
+    const int files = (table->pidfd >= 0) + (table->directory >= 0) + (table->links >= 0) + (table->statm >= 0);
+    return (size_t)files + number_min(table->opened, LIMIT_KEPT_INFOS);
+}
+
+/* The caller holds the lock. */
+static void remove_kept(struct fdtables *tables, struct fdtable *table)
+{
+    DL_DELETE(tables->kept, table);
+    tables->count--;
+    tables->descriptors -= count_descriptors(table);
+}
+
 /* Takes the cached table of the process that has this pid now. Returns NULL if there is none. */
 static struct fdtable *take_kept(struct fdtables *tables, pid_t pid)
 {
     struct fdtable *table;
     mutex_lock(&tables->lock);
     DL_SEARCH_SCALAR(tables->kept, table, pid, pid);
-    if (table) {
-        DL_DELETE(tables->kept, table);
-        tables->count--;
-    }
+    if (table)
+        remove_kept(tables, table);
     mutex_unlock(&tables->lock);
     if (table && !process_ended(table->pidfd))
         return table;
@@ -128,21 +150,22 @@ struct fdtable *fdtables_take_of_thread(struct fdtables *tables, pid_t tid)
 
 void fdtables_put(struct fdtables *tables, struct fdtable *table)
 {
-    struct fdtable *last = NULL;
+    struct fdtable *evicted = NULL;
     if (table->pidfd < 0) {
         fdtable_close(table);
         return;
     }
     mutex_lock(&tables->lock);
     DL_PREPEND(tables->kept, table);
-    if (++tables->count > LIMIT_KEPT_TABLES) {
-        last = tables->kept->prev;
-        DL_DELETE(tables->kept, last);
-        tables->count--;
+    tables->count++;
+    tables->descriptors += count_descriptors(table);
+    while (tables->kept && (tables->count > LIMIT_KEPT_TABLES || tables->descriptors > tables->descriptors_max)) {
+        struct fdtable *oldest = tables->kept->prev;
+        remove_kept(tables, oldest);
+        DL_APPEND(evicted, oldest);
     }
     mutex_unlock(&tables->lock);
-    if (last)
-        fdtable_close(last);
+    close_all(evicted);
 }
 
 pid_t fdtable_pid(const struct fdtable *table)

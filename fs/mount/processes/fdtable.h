@@ -14,6 +14,8 @@
 struct fdtable;
 struct fdtables;
 
+/* The kept tables are at most LIMIT_KEPT_TABLES, and hold at most descriptors_for_proc() descriptors. So call this
+ * after descriptors_allow. */
 struct fdtables *fdtables_new(void);
 void fdtables_free(struct fdtables *tables);
 
