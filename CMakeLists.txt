@@ -136,7 +136,7 @@ int main(void) { return fuse_lowlevel_notify_expire_entry(0, 0, "", 0, FUSE_LL_E
 unset(CMAKE_REQUIRED_LIBRARIES)
 
 # pact_library(NAME FOLDER LIBRARY...): each folder is one library, which uses only libraries that stand before it.
-# tests/unit/layers.py checks the includes, and tests/unit/circles.py checks the calls.
+# tests/rules/layers.py checks the includes, and tests/rules/circles.py checks the calls.
 function(pact_library name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.c)
   if(NOT sources)

@@ -124,7 +124,7 @@ foreach(scenario ${scenarios})
   set_tests_properties(scenario.${name} PROPERTIES LABELS "scenario;default" TIMEOUT 60 ENVIRONMENT "${sanitizer_environment}")
 endforeach()
 
-file(GLOB rule_scripts CONFIGURE_DEPENDS unit/*.sh unit/*.py)
+file(GLOB rule_scripts CONFIGURE_DEPENDS rules/*.sh rules/*.py)
 foreach(script ${rule_scripts})
   get_filename_component(name ${script} NAME_WE)
   add_test(NAME rules.${name} COMMAND ${script} ${CMAKE_BINARY_DIR})
@@ -142,11 +142,12 @@ foreach(source ${helper_sources})
   add_dependencies(mount_programs ${name})
 endforeach()
 
-# Those of several files: the cases of mount/files/posix.sh, the model and the calls of mount/files/fsx_tree.sh.
+# Those of several files: the cases of mount/posix/posix.sh, the model and the calls of mount/files/fsx_tree.sh.
 add_library(pact_journal STATIC mount/files/fsx/journal.c)
 target_include_directories(pact_journal PUBLIC ${PROJECT_SOURCE_DIR})
-foreach(name posix fsx_tree)
-  file(GLOB parts CONFIGURE_DEPENDS mount/files/${name}/*.c)
+foreach(folder posix/posix files/fsx_tree)
+  get_filename_component(name ${folder} NAME)
+  file(GLOB parts CONFIGURE_DEPENDS mount/${folder}/*.c)
   list(FILTER parts EXCLUDE REGEX "/journal[.]c$")
   add_executable(${name} ${parts})
   target_link_libraries(${name} PRIVATE pact_journal)
@@ -159,12 +160,12 @@ target_compile_options(posix PRIVATE -Wno-unused-result)
 add_executable(zk_sample mount/zookeeper/import/zk_sample.c)
 target_link_libraries(zk_sample PRIVATE pact_test_support)
 
-# A faulty member for mount/operations/troubleshooting_rare.sh.
-add_executable(garbling_member mount/operations/troubleshooting/garbling_member.c)
+# A faulty member for mount/manual/troubleshooting_rare.sh.
+add_executable(garbling_member mount/manual/troubleshooting/garbling_member.c)
 target_link_libraries(garbling_member PRIVATE pact_replica)
 
-# A unit test that fails on demand, for mount/operations/timed_checks.sh.
-add_executable(timed_sample mount/operations/timed_checks/timed_sample.c)
+# A unit test that fails on demand, for mount/harness/timed_checks.sh.
+add_executable(timed_sample mount/harness/timed_checks/timed_sample.c)
 target_include_directories(timed_sample PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(timed_sample PRIVATE PkgConfig::CMOCKA)
 

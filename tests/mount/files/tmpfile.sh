@@ -1,6 +1,6 @@
 #!/bin/bash
 # A file from open(O_TMPFILE) has no name while it is written. After linkat(2), others see all of its content at once.
-# tests/mount/files/posix.sh compares the results of calls on such a file with those on tmpfs.
+# tests/mount/posix/posix.sh compares the results of calls on such a file with those on tmpfs.
 # Label: fast
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -4,8 +4,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/ansible.common
 . "$(dirname "$0")/ansible.common"
-# shellcheck source=tests/mount/operations/archive.common
-. "$(dirname "$0")/archive.common"
+# shellcheck source=tests/mount/install/archive.common
+. "$(dirname "$0")/../install/archive.common"
 
 make_archive "$WORK/unpacked"
 repack working

@@ -9,8 +9,8 @@
 . "$(dirname "$0")/../support/released.common"
 # shellcheck source=tests/mount/operations/nspawn.common
 . "$(dirname "$0")/nspawn.common"
-# shellcheck source=tests/mount/operations/archive.common
-. "$(dirname "$0")/archive.common"
+# shellcheck source=tests/mount/install/archive.common
+. "$(dirname "$0")/../install/archive.common"
 
 begin_host() { cp "$ARCHIVE" "$WORK"/old/*.deb "$(disk "$1")/root" && boot "$1"; }
 make_archive "$WORK/unpacked"

@@ -5,8 +5,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/guest.common
 . "$(dirname "$0")/guest.common"
-# shellcheck source=tests/mount/operations/package.common
-. "$(dirname "$0")/package.common"
+# shellcheck source=tests/mount/install/package.common
+. "$(dirname "$0")/../install/package.common"
 prepare_guest bullseye
 check "the package is made outside the slow guest" make_package "$GUEST"
 check_guest "${1:-^(mount|legacy)[.]}" PACT_PACKAGE="$(echo "$GUEST"/*.deb)"

@@ -12,8 +12,8 @@
 . "$(dirname "$0")/../support/keys.common"
 # shellcheck source=tests/mount/support/released.common
 . "$(dirname "$0")/../support/released.common"
-# shellcheck source=tests/mount/operations/package.common
-. "$(dirname "$0")/package.common"
+# shellcheck source=tests/mount/install/package.common
+. "$(dirname "$0")/../install/package.common"
 
 check "the package is made" make_package "$WORK"
 check "and unpacked" dpkg-deb -x "$WORK"/pactfs_*.deb "$WORK/installed"

@@ -17,7 +17,7 @@ until [[ -e $WORK/end ]]; do reload "$A" 2>&1 && echo reloaded; done >"$WORK/rel
 reloader=$!
 explore "a process gets the results of tmpfs" one_process.py "${COUNT:-$(repeated 200)}" "$WORK"/{tmpfs,a,b}
 explore "processes on several hosts obey the rules" hosts.py "${COUNT:-$(repeated 100)}" "$WORK"/{observer,a,b}
-check "each rename has one winner" python3 -B "$HERE/../files/claims.py" files "$A" "$B" "${COUNT:-$(repeated 600)}"
+check "each rename has one winner" python3 -B "$HERE/../coordination/claims.py" files "$A" "$B" "${COUNT:-$(repeated 600)}"
 touch "$WORK/end"
 wait $reloader
 check "the mount was reloaded $(grep -cx reloaded "$WORK/reloads") times" grep -qx reloaded "$WORK/reloads"
