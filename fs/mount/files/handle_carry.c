@@ -219,7 +219,7 @@ static void import_open_file(struct handle_import *import, const struct carried_
     files_leave(mount, file);
 }
 
-void handles_import_claims(struct mount *mount, struct checkpoint *checkpoint)
+static void import_claims(struct mount *mount, struct checkpoint *checkpoint)
 {
     struct checkpoint *section = checkpoint_section(checkpoint, SECTION_CLAIMS);
     for (struct carried_claim record; checkpoint_next(section, &record, sizeof record);) {
@@ -253,4 +253,5 @@ void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool ses
     written_session(written, written_facts(written).session);
     files_unlock(mount);
     files_changed(mount, NULL);
+    import_claims(mount, checkpoint);
 }

@@ -10,10 +10,7 @@
 bool handles_settle(struct mount *mount);
 /* The machine of open files must be paused and idle (buffer/carry.h). */
 void handles_export(struct mount *mount, struct checkpoint *checkpoint);
-/* Takes the place of handles_restore, and loses nothing. Call it inside the gate of cache.h. The machine stays paused
- * until files_resume. */
+/* Takes the place of handles_restore, and loses nothing. The machine stays paused until files_resume. */
 void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives);
-/* Call this after handles_import, outside the gate of cache.h. */
-void handles_import_claims(struct mount *mount, struct checkpoint *checkpoint);
 
 #endif

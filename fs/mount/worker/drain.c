@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "fs/mount/buffer/carry.h"
-#include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_carry.h"
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost_pause.h"
@@ -78,12 +77,9 @@ static int export_worker(struct serving *serving, struct checkpoint *checkpoint)
 
 void drain_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives)
 {
-    cache_begin_read(mount->cache);
     inodes_import(mount->inodes, checkpoint);
     handles_import(mount, checkpoint, session_lives);
     versions_import(mount->versions, checkpoint);
-    cache_end_read(mount->cache);
-    handles_import_claims(mount, checkpoint);
     txn_files_import(checkpoint);
     templates_import(mount->templates, checkpoint);
     backups_import(mount->backups, checkpoint);

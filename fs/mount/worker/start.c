@@ -161,7 +161,7 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
     readers_init(&serving->readers);
     int error = -fuse_session_custom_io(session, &io, serving->device);
-    mount->session = session; /* From here on, the client thread may send notifications. */
+    mount->session = session;
     if (error)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s: %s", mount->mountpoint,
                          strerror(error));

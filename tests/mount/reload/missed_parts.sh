@@ -2,6 +2,7 @@
 # Each part of a mount follows the changes that the mount has missed: a waiter gets its lock, a mapping shows the new content, and
 # the kernel forgets old names. That holds after a reload, a takeover, a killed worker and a reconnect. It also holds for a change
 # that arrives while a new worker restores its tables, and if no replica has the missed changes any more.
+# Label: default essential
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/takeover.common
@@ -34,12 +35,12 @@ begin_by_slow_restore() {
     strace -f -o "$WORK/calls" -P "/proc/$WAITER/status" -e trace=openat -e inject=openat:delay_enter=120s -p "$SERVING" \
         2>"$WORK/strace" &
     TRACER=$!
-    started "$WORK/strace" $TRACER attached strace
+    started "$WORK/strace" "$TRACER" attached strace
     reload "$A" &
     ASKER=$!
     eventually grep -q openat "$WORK/calls" || fail "the new worker does not look at the waiter"
 }
-end_by_slow_restore() { kill_hard $TRACER && wait $ASKER; }
+end_by_slow_restore() { kill_hard "$TRACER" && wait "$ASKER"; }
 
 # Prints "mapped", and ends when its mapping of the file begins with "new". Such a reader makes no call.
 await_new_page() {
