@@ -15,7 +15,7 @@ pactctl() { "$build/pactctl" -s "embedded:$scratch" --config-dir "$scratch" "$@"
 
 fits() {
     local text wide
-    text=$("$@") && [[ $text ]] || fault "$* prints no help"
+    if ! text=$("$@") || [[ ! $text ]]; then fault "$* prints no help"; fi
     wide=$(LC_ALL=C.UTF-8 grep -E '^.{81}| $' <<<"$text") && fault "$* exceeds 80 columns, or ends a line with a blank: $wide"
 }
 
