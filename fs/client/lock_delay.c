@@ -90,7 +90,7 @@ static void sleep_and_count(uint32_t us)
     errno = error;
 }
 
-__attribute__((noinline)) void lock_delay(void)
+void lock_delay(void)
 {
     if (seed == 0)
         return;

@@ -7,7 +7,7 @@
 
 #if PACT_CHECKS
 /* Now and then, it sleeps for up to 10 ms. It keeps errno, and is no cancellation point. */
-void lock_delay(void);
+void lock_delay(void) __attribute__((noinline));
 #else
 #define lock_delay() ((void)0)
 #endif

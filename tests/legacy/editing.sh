@@ -1,5 +1,6 @@
 #!/bin/bash
 # Editors and what deploys: on A; B then has the same, and never anything half done (tests/mount/files/versions.sh).
+# Label: reloading delays
 . "$(dirname "$0")/lib.sh"
 start_hosts
 cd "$A" || exit 1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What keeps two hosts from doing the same at once. Each row takes the lock on A, is refused on B, and gets it once A has
 # let go; with the locks that a process holds, also when it is killed.
+# Label: reloading delays
 . "$(dirname "$0")/lib.sh"
 start_hosts
 mkdir "$A/l"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Daemons that have their configuration, or what they serve, on the mount, where another host changes it.
+# Label: reloading delays
 . "$(dirname "$0")/lib.sh"
 start_hosts
 chmod 755 "$WORK" "$A" && sync_b

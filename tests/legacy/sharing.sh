@@ -1,6 +1,7 @@
 #!/bin/bash
 # Programs whose processes share files, and programs that read a file while two hosts rewrite it. Each row judges the
 # data that the programs leave or get.
+# Label: reloading delays
 # shellcheck source=tests/legacy/lib.sh
 . "$(dirname "$0")/lib.sh"
 start_hosts

@@ -1,6 +1,6 @@
 #!/bin/bash
 # What leans on POSIX: git, make, find, du, sqlite3; and what cannot work here, with the error that it gets.
-# Label: default
+# Label: default reloading delays
 . "$(dirname "$0")/lib.sh"
 start_hosts
 cd "$WORK" || exit 1

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Watchers on B hear of what is done on A. Each is waited for until it watches, and then until it has said what it saw.
+# Label: reloading delays
 . "$(dirname "$0")/lib.sh"
 start_hosts
 mkdir "$A/w"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # With `-o cache=FILE` a mount starts from its saved copy while no replica answers, and goes on with the real tree when one
 # does. A damaged or foreign copy is never served.
-# Label: default
+# This test runs without reloads, because it stops the replicas by itself, and a reload needs a majority.
+# Label: default delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -3,6 +3,8 @@
 #
 # strace kills the worker as it enters the call. The file lies on an ext4 that orders no data before its metadata. The power
 # loss is a copy of that file system's device, taken after the journal was committed: it lacks whatever was not synced.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 A=$WORK/a B=$WORK/b DISK=$WORK/disk

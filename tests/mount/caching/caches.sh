@@ -1,6 +1,8 @@
 #!/bin/bash
 # What the kernel keeps: an unchanged file's stat asks pactfs nothing; and what it keeps is never older than what the
 # mount has shown.
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 rounds=${ROUNDS:-$(repeated 1000)}
 histories=$PACT_TESTS/histories

@@ -2,7 +2,8 @@
 # What `-o consistency=open` promises: an open sees every change that had returned on another mount, however the path has
 # changed, and the kernel's caches stay on. First the reader's updates are held back, so that its view is old at each
 # open. Then it reads at full speed while leaders die: 360 times, and 100,000 times with PACT_SOAK. COUNT=N sets that.
-# Label: default
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: default delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

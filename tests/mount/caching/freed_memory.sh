@@ -1,5 +1,7 @@
 #!/bin/bash
 # The mounts and the replica return the memory of removed files to the system.
+# This test runs without reloads, because it measures the memory or the traffic of one worker.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

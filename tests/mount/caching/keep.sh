@@ -1,7 +1,7 @@
 #!/bin/bash
 # keep= names a path. The mount keeps whatever is created at that path or renamed to it, and evicts what has left it. A
 # path that does not exist is no error, with any key.
-# Label: default
+# Label: default reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 A=$WORK/a

@@ -1,6 +1,8 @@
 #!/bin/bash
 # A mount gets the large files of a large directory only when they are opened, and drops them again to stay within memory=.
 # An open file keeps its content through writes, a reconnect and a new worker. Hard links share one copy.
+# This test runs without reloads, because it measures the memory or the traffic of one worker.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

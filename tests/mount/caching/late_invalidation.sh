@@ -1,6 +1,8 @@
 #!/bin/bash
 # The size that fstat(2) shows is that of the version that the descriptor reads, even if the mount is slow to tell the
 # kernel of another host's rewrite. strace delays each notification. nginx drops a connection if the two sizes differ.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 installed strace || skip

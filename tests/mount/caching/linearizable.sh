@@ -2,6 +2,7 @@
 # What `-o consistency=linearizable` and `sync DIR` promise: a value whose write has returned anywhere is what is read,
 # each time of 200 (with PACT_SOAK 1,000); also through a replica that led, stood still, and does not know yet that
 # another one leads now. Mounts without either show that old values would be there to be read.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 times=200 rounds=3

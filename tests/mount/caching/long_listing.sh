@@ -1,5 +1,7 @@
 #!/bin/bash
 # A long listing of a cold directory gets the attributes with the names. The kernel's copies still follow the tree.
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 A=$WORK/a B=$WORK/b
 start_pactd --history 1h

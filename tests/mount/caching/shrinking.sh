@@ -1,5 +1,7 @@
 #!/bin/bash
 # A cache above memory= shrinks once its directories are closed, without any further call.
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,6 +1,8 @@
 #!/bin/bash
 # A call by path acts on what the path names, also if this host has not yet heard that another host has changed it. A call by
 # descriptor acts on its own file. A removed file keeps its last state. stale_paths.py has the cases.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

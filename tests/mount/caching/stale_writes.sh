@@ -2,6 +2,8 @@
 # A modifying call that begins after another host's call has returned acts on that call's result, although its own mount
 # has not seen the result yet. A file that is removed or moved after the open stays the descriptor's file.
 # The cases are in stale_writes.py; a local directory says what is right.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -2,7 +2,8 @@
 # A mount receives changes only for the directories that its host uses. A directory is loaded at its first use, and then
 # stays cached. Watches miss no event, wherever a name moves. Without a replica, the mount still serves what was used
 # and what -o keep names.
-# Label: default essential
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: default essential delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -2,6 +2,8 @@
 # Without a majority, everything that was committed can be read, even for the first time, but nothing can be written.
 # When a majority is back, writes work again, and a watch that was set meanwhile gets its events. A granted key can read
 # its directory. A process can stay in a directory that is moved while a removal of its name is in flight.
+# This test runs without reloads, because it stops the replicas by itself, and a reload needs a majority.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A host receives only the content that its calls need. The kernel counts the bytes of the mount's connections.
-# Label: essential
+# This test runs without reloads, because it measures the memory or the traffic of one worker.
+# Label: essential delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 installed ss || skip

@@ -2,6 +2,8 @@
 # The kernel sends the mount no request for an open with O_PATH, nor for any open with -o versions. The mount therefore
 # cannot fetch a large file's content at such an open, and a later read fails with ESTALE if that content is gone. The manual
 # and the model of fsx_tree.sh allow this only because of what this test shows.
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,6 +1,8 @@
 #!/bin/bash
 # An unsubscribe takes a round trip, and the replica goes on sending until it arrives. A file that comes into use in that
 # time must not go stale. See unsubscribes.py.
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 here=$(dirname "$0")

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The mount names the process that made each change: its uid, its pid and its command.
-# Label: default
+# Label: default reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 mnt=$WORK/mnt

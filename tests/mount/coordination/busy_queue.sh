@@ -1,6 +1,7 @@
 #!/bin/bash
 # Producers and consumers on three mounts pass items through one directory, while leaders and consumers are killed. There are
 # 100,000 items with PACT_SOAK. COUNT=N sets that number.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

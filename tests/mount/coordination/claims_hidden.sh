@@ -1,6 +1,7 @@
 #!/bin/bash
 # The mounts have pid namespaces of their own, so /proc hides all callers. A rename still has one winner, and watchers keep
 # their events.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

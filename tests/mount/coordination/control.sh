@@ -1,6 +1,6 @@
 #!/bin/bash
 # The hidden .pact of every directory: never listed, always there, what it says and what it refuses.
-# Label: default
+# Label: default reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

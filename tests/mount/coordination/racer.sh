@@ -4,6 +4,7 @@
 # replicas have the same state.
 #
 # Three kills, with PACT_SOAK fifteen. SEED=N for the same choices again.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 # shellcheck disable=SC2016,SC2015  # what is given to `eval` expands there; `fail` ends the test
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # TTL and container nodes are removed by the leader, whoever that is: not before the TTL since their last change has
 # passed, not long after it, and not twice, while leaders are killed.
-# Label: default
+# Label: default reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 TTL_MS=3000
 start_ensemble 3

@@ -1,6 +1,6 @@
 #!/bin/bash
 # DIR/.pact/txn commits the lines of `pactctl txn` with the rights of the caller, and never leaves DIR.
-# Label: default essential
+# Label: default essential reloading delays
 # shellcheck disable=SC2016  # What is given to `bash -c` expands there.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A flat transaction needs no answer before it is sent. Its ephemeral and owned nodes behave like those of the tokens.
-# Label: essential
+# Label: essential reloading delays
 # shellcheck disable=SC2016  # What is given to `bash -c` expands there.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The events of a directory keep up with its local writers, and no writer waits long for them.
-# Label: timed judged essential
+# Label: timed judged essential reloading delays
 # Also by name: soak timed
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A watcher on a copy of the mount in another mount namespace, as in a container, gets every event. That holds even
 # after the original was unmounted. The mount ends with its last copy.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 a=$WORK/a b=$WORK/b

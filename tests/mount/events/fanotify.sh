@@ -1,7 +1,7 @@
 #!/bin/bash
 # fanotify on a mount: a mark on a directory (an inode) tells what is done on another mount, with a descriptor of the file
 # or, since Linux 6.8, with names. Marks on a whole mount or filesystem: the kernel takes them only without names.
-# Label: default
+# Label: default reloading delays
 # Also by name
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -12,6 +12,7 @@
 # In the root and 120 levels below it, only PACT_SOAK takes all changes.
 # CASES=PATTERN: only those; VERBOSE=1: prints what the watches on A were told.
 # Also by name: soak
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

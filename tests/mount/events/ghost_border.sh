@@ -2,6 +2,7 @@
 # When a directory leaves a key's grant, that key's mount sees it move away. When the directory comes back, it can be
 # used and watched as before, even by a process that has stayed in it.
 # Also by name
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -2,6 +2,8 @@
 # A new worker announces what changed while there was no worker, even if the replica no longer has those changes.
 # Without file handles it cannot name what was removed or renamed, and raises ATTRIB on the directory instead.
 # Also by name: soak
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

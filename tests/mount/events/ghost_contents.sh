@@ -3,6 +3,7 @@
 # each file the last one is reported, with the content that a program finds which reads the file when the event comes.
 # And how long it takes from close() to the event.
 # Also by name: soak
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

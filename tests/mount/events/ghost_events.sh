@@ -1,7 +1,7 @@
 #!/bin/bash
 # Ten thousand (with PACT_SOAK; else 2,000) names of each kind made and removed through one mount, as fast as they go, watched on another: every
 # create and delete is reported exactly once, in the order of its directory.
-# Label: fast
+# Label: fast reloading delays
 # Also by name: soak
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -2,6 +2,7 @@
 # A ghost opens a file for writing to raise IN_CLOSE_WRITE. That open must not make an execve fail. A script that is
 # starting must not cost a watcher its event.
 # Also by name: soak
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What is mounted inside the mount is not ours: a ghost neither changes it nor unmounts it.
 # Also by name
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

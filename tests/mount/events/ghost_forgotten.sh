@@ -3,6 +3,7 @@
 # evict all that it can. The watcher must still get the same events as on tmpfs. Once the watches end, the mount evicts
 # their directories.
 # Also by name
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -2,7 +2,7 @@
 # What a watcher is told, event by event: of each kind of change another host makes, with the cases that are easy to
 # get wrong; and of what its own host does, without anything twice.
 # Label: default fast reloading delays
-# Also by name
+# Also by name: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

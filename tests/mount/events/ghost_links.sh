@@ -3,6 +3,8 @@
 # call gives the kernel the new link count just before the ghost removes the name. link(2) never finds the file
 # without links meanwhile.
 # Also by name
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

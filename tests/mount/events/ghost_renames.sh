@@ -2,6 +2,7 @@
 # Ten thousand (with PACT_SOAK; else 2,000) renames of each kind through one mount, as fast as they go, watched on another: both halves reported
 # exactly once, in the order of each directory.
 # Also by name: soak
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -2,6 +2,8 @@
 # Ghosts that the kernel holds, for real: behind a directory's lock, a permission listener, a local mkdir that waits
 # for the quorum. The mount goes on serving, other directories' events come, and the daemon can be stopped and killed.
 # Also by name: soak
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

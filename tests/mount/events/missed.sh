@@ -1,8 +1,8 @@
 #!/bin/bash
 # A watcher hears each change that its mount has missed, once and in order: after a reconnect to the same replica or to another
 # one, after a lost session, and after its worker was killed. A mount with a granted key hears no name from outside its grant.
-# Label: default essential
-# Also by name: essential
+# Label: default essential reloading delays
+# Also by name: essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

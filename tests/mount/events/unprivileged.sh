@@ -1,6 +1,8 @@
 #!/bin/bash
 # Mounts without privileges raise the same events for another host's changes as root's mount does: the mount of an
 # ordinary user, of a user namespace and of a container with Docker's default capabilities.
+# This test runs without reloads, because its mounts run in namespaces that the test makes by itself.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # pactctl watch with a granted key prints each change that it missed while its replica was away, as it does with a full
 # key. If the replica no longer has the changes, pactctl prints the difference, and warns that changes may be missing.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 KEYS=$WORK/keys

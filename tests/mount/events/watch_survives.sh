@@ -5,6 +5,7 @@
 #
 # Three replicas; A, where it is done, at the first; B may go to any; C knows the third alone.
 # Also by name: soak
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/ghost.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Rules 1 and 11 of WRITING hold with older replicas, with a granted key, and on a host whose clock is wrong.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 preload=$(find /usr/lib -name libfaketimeMT.so.1 -print -quit)

@@ -5,7 +5,7 @@
 # Each way writes the same 13 bytes, once over an old file and once as a new one. One commit moves user.pact.version
 # by one. Other readers, on a second mount, must never see anything but the old content and the new. What is committed
 # while a file stays open is writeback.sh's: here nothing is, however slow the machine.
-# Label: fast
+# Label: fast reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd
@@ -176,6 +176,7 @@ for ((i = 0; i < 30; i++)); do
     [[ -s $a/again-$i ]] || lost=$((lost + 1))
 done
 check "written again at once, after it was too big" test $lost == 0
+stop_reloads # From here on, the cases stop the replica.
 check "also if its removal takes time" python3 -c 'import os, signal, sys, threading
 pid = int(sys.argv[2])
 def fails(call, *args):

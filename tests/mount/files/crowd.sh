@@ -1,7 +1,7 @@
 #!/bin/bash
 # Processes on two hosts write, truncate and map the same files, under a quota that changes (crowd.py). Every call
 # returns, and the hosts agree afterwards.
-# Label: essential
+# Label: essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -12,7 +12,7 @@
 # The test prints its seeds first.
 # SEEDS="N …" and OPEN_SEEDS="N …" play those again, COUNT=N so many operations of each.
 # WITHOUT="NAME …" leaves operations out (fsx_tree/main.c).
-# Label: essential
+# Label: essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

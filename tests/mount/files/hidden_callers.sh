@@ -1,6 +1,8 @@
 #!/bin/bash
 # A mount without CAP_SYS_PTRACE keeps the rules for another user's processes. A mount that cannot see its callers at all
 # keeps writes durable and reads under a lock fresh, says once what is weaker, and counts the calls.
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Files that are larger than one log entry, up to 16 MiB, through mounts. The single cases are in large_files.py.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Each write that does not arrive is told: by the write, or else by the file's next fsync, and by the log and the metrics.
 # The cases are in lost_writes.py.
-# Label: default essential
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: default essential delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # All processes on one host see the same content in a mapped file at once (mapped.c), even while others read it. After
 # the close, other hosts see that content. SQLite's write-ahead log depends on this.
-# Label: default fast
+# Label: default fast reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 needs shared_mappings || skip
 
@@ -80,6 +80,7 @@ check "and with commit=0" truncates "$WORK/through" dirty-through
 stop_mount "$WORK/through"
 
 echo "# two programs, and a commit under way"
+stop_reloads # From here on, the cases stop the replica.
 check "that closes what another's commit carries waits for it" python3 -c 'import mmap, os, select, signal, subprocess, sys, time
 path, pactd = sys.argv[1], int(sys.argv[2])
 one = os.open(path, os.O_RDWR | os.O_CREAT)

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The mode, owner and times that a program sets on a new file go with the file's first commit. The single cases are in
 # new_attributes.py.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -26,6 +27,7 @@ copies() {
     "$@" "$directory" || return
     count=$(($(zxid) - before))
     echo "$count transactions for $FILES files"
+    [[ ! ${PACT_RELOADING:-} ]] || return 0 # A reload takes transactions too.
     ((count >= 2 * FILES && count <= 2 * FILES + 6))
 }
 arrived() { sync "$b" && diff -r "$WORK/source" "$b/$1" && diff <(listing "$WORK/source") <(listing "$b/$1"); }

@@ -3,7 +3,8 @@
 # PACT_SOAK, those that hold on a local disk run on tmpfs too, which checks the cases themselves.
 #
 # CASES=REGEX runs only the cases whose titles match, as in CASES='rule 6.*sendfile'.
-# Label: essential sample
+# This test runs without reloads, because its cases find the workers by themselves, and kill or measure them.
+# Label: essential sample delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/files/fsx/fsx.common

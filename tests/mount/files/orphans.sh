@@ -1,6 +1,7 @@
 #!/bin/bash
 # A new file whose writer is gone must not linger. Only one host would see the file, and it would block its name.
-# Label: default
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: default delays
 . "$(dirname "$0")/../support/lib.sh"
 
 A=$WORK/a B=$WORK/b

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A rewrite of a large file sends only the blocks that have changed. It is still a whole rewrite: a reader keeps its
 # version, and a write that another host makes in between leaves no trace.
-# Label: default
+# Label: default reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 A=$WORK/a B=$WORK/b

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A daemon keeps its status file open. Both hosts read whole versions, and other calls keep their pace. A job's standard output
 # stays open too, and must not hold up the next job. The cases are in status_files.py.
-# Label: essential
+# Label: essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Readers, writers, locks, renames and watchers keep all threads of the mounts and the replicas busy at once, and the leader
 # is killed meanwhile. The test is meant for ThreadSanitizer: a report in any log fails it. SEED=N makes the same choices again.
-# Label: threads
+# This test runs without reloads, because it reloads its mounts by itself.
+# Label: threads delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A file from open(O_TMPFILE) has no name while it is written. After linkat(2), others see all of its content at once.
 # tests/mount/posix/posix.sh compares the results of calls on such a file with those on tmpfs.
-# Label: fast
+# Label: fast reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A truncation by O_TRUNC is committed with the file's next transaction. It survives if that transaction fails. A
 # truncate(2) or utimes(2) changes staged writes only if it succeeds. The cases are in truncations.py.
-# Label: fast
+# Label: fast reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -3,7 +3,7 @@
 #
 # 1,000 replacements by O_TRUNC, 200 by writing over it, 200 by a rename (with PACT_SOAK; else fewer, or ROUNDS), with
 # one reader on the writer's mount and one on another.
-# Label: default
+# Label: default reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 rounds=${ROUNDS:-$(repeated 1000)}
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A call that waits for another process's rewrite holds up neither that writer nor the mount, and its wait has an end.
 # The cases are in waits.py.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
@@ -21,6 +22,7 @@ within 2000 "a signal with a handler fails no call" handled
 if needs resent_calls; then
     within 5000 "the next worker answers a waiting call" worker_dies "$(worker_of "$(mount_pid "$WORK/a")")"
 fi
+stop_reloads
 within 4000 "a wait ends without a majority" no_majority "$PACTD_PID"
 
 stop_mount "$WORK/a"

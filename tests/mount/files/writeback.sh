@@ -1,7 +1,7 @@
 #!/bin/bash
 # Writes to a file that stays open are committed each second. Others therefore see logs, pid files and lock files while
 # the program runs, and a killed program loses only its last second. No invisible file keeps a name blocked.
-# Label: fast
+# Label: fast reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"
@@ -71,6 +71,7 @@ with open(where + "/config", "w") as file:
 check "so do the programs it starts" bash -c 'exec 3>"$0/config"; echo mine >&3; [[ $(cat "$0/config") == mine ]]' "$a"
 
 echo "# while no replica answers"
+stop_reloads # From here on, the cases stop the replica.
 check "what was written meanwhile is there when one does" python3 -c 'import os, signal, sys, threading, time
 pid = int(sys.argv[2])
 with open(sys.argv[1], "w") as file:
@@ -132,7 +133,8 @@ check "a watcher where it was made is told that it is gone" eventually grep -qE 
 kill "$watcher" 2>/dev/null
 
 echo "# a host that is cut off as it makes a file"
-start_mount "$WORK/c" -o session_timeout=300s,commit=1h
+# For some time after a reload, the leader takes a host's silence for the next reload.
+PACT_RELOADING='' start_mount "$WORK/c" -o session_timeout=300s,commit=1h
 mkdir "$b/e"
 sync "$WORK/c"
 # This runs in a process of its own, because a process with the descriptor waits for the mount when it exits.

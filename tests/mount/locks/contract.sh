@@ -2,6 +2,8 @@
 # Every way to take a lock keeps THE CONTRACT OF A LOCK in pactfs-semantics(7), under each kind of trouble. The table is
 # in contract.py. COLUMNS_LIKE=REGEX runs only some of its columns.
 # A process namespace ends all that the jobs leave behind.
+# This test runs without reloads, because its cases find the workers by themselves, and stop them.
+# Label: delays
 [[ ${CONTRACT_INSIDE:-} ]] || CONTRACT_INSIDE=1 exec unshare --mount --pid --fork --kill-child --mount-proc "$0"
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -3,7 +3,7 @@
 # descendants and process group; the others go on in the new session. Also after a pactfs that was killed: the next one
 # fences the holders, then frees what they held, at once. Who made a plain {ephemeral} is a holder as long as it lives:
 # a program that registers itself is fenced, a script that registers something by mkdir(1) can do so anew.
-# Label: default
+# Label: default reloading delays
 # shellcheck disable=SC2016  # what is given to `bash -c` expands there
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

@@ -1,6 +1,8 @@
 #!/bin/bash
 # A session ends while a new worker is still restoring what the killed worker has left. All holders are fenced, also those
 # that the new worker had not yet noted. The same holds if the new worker is killed too.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 needs resent_calls || skip

@@ -1,6 +1,8 @@
 #!/bin/bash
 # When pactfs runs in a pid namespace of its own, as in a container, the kernel does not identify outside callers.
 # {owner} must still work, and no process may continue under a lock that was lost with the session.
+# This test runs without reloads, because its mounts run in namespaces that the test makes by itself.
+# Label: delays
 # shellcheck disable=SC2016  # what is given to `bash -c` or `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

@@ -1,5 +1,7 @@
 #!/bin/bash
 # A fence judges the process that wrote the bytes, and not the one that opened or closes the file. See fence_writers.py.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

@@ -1,6 +1,6 @@
 #!/bin/bash
 # With grace=, a session outlasts an outage that is longer than its timeout. A session that has ended still fences.
-# Label: default essential
+# Label: default essential reloading delays
 # shellcheck disable=SC2016  # What is given to `bash -c` expands there.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # What a host that is cut off makes of its cache: it gets no lock on a removed file, and a fenced leader does not see itself first.
-# Label: default
+# Label: default reloading delays
 # shellcheck disable=SC2016  # The hosts' shells expand these variables.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

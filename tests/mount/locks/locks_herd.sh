@@ -2,7 +2,8 @@
 # Hundreds of readers and one waiting writer cost the replica and an idle mount almost no processor time. Other work
 # continues meanwhile, and every waiter gets the lock in the end. Comparing each request with all pairs of other
 # requests would cost a hundred times as much.
-# Label: default
+# This test runs without reloads, because it measures the memory or the traffic of one worker.
+# Label: default delays
 . "$(dirname "$0")/../support/lib.sh"
 readers=400
 start_pactd

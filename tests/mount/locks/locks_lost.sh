@@ -1,6 +1,7 @@
 #!/bin/bash
 # Locks in an ensemble: they outlive the leader, a wait outlives an outage, and a host that falls silent loses what it
 # held, knows that it did, and never writes under it again.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"

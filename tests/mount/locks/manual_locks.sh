@@ -1,6 +1,8 @@
 #!/bin/bash
 # Each lock of docs/locks.md, as the page has it, with contenders on three hosts: in turns, with a killed holder, with a holder
 # that is cut off, and in an outage. All locks go through each trouble at once, each in a directory of its own.
+# This test runs without reloads, because its sessions time out after 4 s.
+# Label: delays
 # shellcheck disable=SC2016  # The jobs' shells expand these variables.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

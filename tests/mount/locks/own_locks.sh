@@ -1,5 +1,7 @@
 #!/bin/bash
 # A mount knows the locks that it holds and awaits on a file without a name, also after it has loaded its view again.
+# This test runs without reloads, because it needs the pid of the worker from its start.
+# Label: delays
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # When the session is lost, so is what was staged under it: ESTALE, never a write that lands in the next session. What
 # only reads goes on.
-# Label: default fast essential
+# Label: default fast essential reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

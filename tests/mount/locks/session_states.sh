@@ -2,6 +2,7 @@
 # The states of a session on three replicas: each change is an inotify event of .pact/session; without a quorum a mount
 # takes its session for lost before the ensemble does, and fences first. The ephemerals of a host that died vanish, and
 # watchers elsewhere get every event. 1,000 vanish in one transaction; the 10,000 of PACT_SOAK take several.
+# Label: reloading delays
 # shellcheck disable=SC2016  # what is given to `bash -c` and `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # pactctl sessions end frees a stuck lock, and keeps the contract of a lock.
-# Label: essential
+# Label: essential reloading delays
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 # shellcheck source=tests/mount/support/separate_hosts.common

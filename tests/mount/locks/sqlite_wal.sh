@@ -1,5 +1,6 @@
 #!/bin/bash
 # SQLite's write-ahead log belongs to one host at a time, also across a killed writer, a reload and a lost session.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"

@@ -2,6 +2,7 @@
 # Started with standard input, output and error closed, the programs open nothing in their place, where a later message
 # would be written. pactctl fails when what it prints cannot be written. With too few files allowed each says so at once,
 # and pactd when ZooKeeper's clients need more.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 
 mnt=$WORK/mnt

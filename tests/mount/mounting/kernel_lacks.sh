@@ -1,5 +1,6 @@
 #!/bin/bash
 # A mount names exactly the features that this kernel lacks. oldest_kernel.sh runs this test on a kernel that lacks all of them.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 lacks=$(for feature in $("$PACT_TESTS/kernel_can" 2>/dev/null); do
     "$PACT_TESTS/kernel_can" "$feature" >/dev/null || echo "$feature"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Programs in other mount, user and pid namespaces keep their mounts, have their usual rights, and can be fenced.
+# Label: delays
 # shellcheck disable=SC2016  # What is given to a shell expands there.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # pactfs's command line is a contract: what it takes, what it refuses and how, how it starts and how it ends.
+# Label: delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -2,6 +2,7 @@
 # The whole of pactfs is killed and started again at the same place, 20 times, while programs look into the mount and write
 # there, in this mount namespace and in two that have the mount from it: what is below never shows, nothing lands in it.
 # In a namespace of its own, so that what is shared is so with those of the test only.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 needs mounting_beneath || skip "the kernel cannot mount beneath a mount, so what is below shows for a moment"

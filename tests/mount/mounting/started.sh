@@ -1,5 +1,6 @@
 #!/bin/bash
 # The programs work when started by nohup, with blocked signals, and under a limit on the size of files.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 mnt=$WORK/mnt
 

@@ -3,6 +3,7 @@
 # serves again within a second, each call that was under way is completed, exactly once, and open files, locks, working
 # directories and watches are what they were; what others changed meanwhile is announced. The supervisor is killed: the
 # mount is dead, says so, and nothing shows below it.
+# Label: delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The administrator can set a timeout for the calls of all FUSE mounts (Linux 6.15). The mount must survive a wait for a
 # lock that is longer than this timeout. The kernel checks the timeout every 15 s.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 
 setting=/proc/sys/fs/fuse/default_request_timeout

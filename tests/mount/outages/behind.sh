@@ -1,6 +1,7 @@
 #!/bin/bash
 # The only remaining replica is behind the state that a mount has seen. The mount must not take this for a diverged
 # history. It keeps its view, logs no such error, and continues when a majority is back.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 mnt=$WORK/mnt
 

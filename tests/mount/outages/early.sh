@@ -1,6 +1,7 @@
 #!/bin/bash
 # A mount that has no replica yet (-o wait): its root answers, programs wait without blocking systemd, and nothing lands in
 # the directory below. Programs that are named "systemd" stand in for systemd.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 
 mnt=$WORK/mnt pactfs=$PACT_BIN/pactfs

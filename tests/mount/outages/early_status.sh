@@ -1,5 +1,6 @@
 #!/bin/bash
 # While a mount waits for its first replica, .pact/session and .pact/metrics answer at once, and say so.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 mnt=$WORK/mnt
 mkdir "$mnt"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # An outage stops only the calls that need a replica, and only a fatal signal ends their wait. The cases are in outage_calls.py.
-# Label: essential
+# Label: essential delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -2,6 +2,7 @@
 # Checks the table in docs/reference/outages.md. SQLite, Redis, two log writers, nginx with service-discovery and a queue's worker
 # run through gaps of 3, 6 and 30 seconds without a majority, a rolling restart and a reload. Each gets work during each event.
 # A busy machine prolongs a gap, so the timeouts have their defaults only with PACT_SOAK, and are otherwise twice as long.
+# Label: delays
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 # shellcheck source=tests/mount/recipes/recipes.common
 . "$(dirname "$0")/../recipes/recipes.common"

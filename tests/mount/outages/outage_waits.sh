@@ -1,7 +1,7 @@
 #!/bin/bash
 # Opens, writes and locks wait for the end of an outage, and an open with O_RDWR outlasts any outage. The cases are in
 # outage_waits.py. Each case has a mount of its own, behind a link that the case can cut. CASES=REGEX chooses cases by name.
-# Label: essential sample
+# Label: essential sample delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 here=$(realpath "$(dirname "$0")")

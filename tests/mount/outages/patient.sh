@@ -1,6 +1,7 @@
 #!/bin/bash
 # -o bg: without a replica the mount command returns after op_timeout, and calls to the mount wait until one answers.
 # In a mount namespace of its own, for /etc/hosts.
+# Label: delays
 . "$(dirname "$0")/../support/lib.sh"
 
 mnt=$WORK/mnt pactfs=$PACT_BIN/pactfs

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Without a replica, a read that needs one fails with ETIMEDOUT. EROFS is for changes.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

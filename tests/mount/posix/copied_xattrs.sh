@@ -1,6 +1,7 @@
 #!/bin/bash
 # Programs that copy all extended attributes also copy user.pact.*. They succeed in silence, the user's own attributes
 # arrive, and user.pact.* still describes the new znode.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -2,6 +2,7 @@
 # A directory of 100,000 children lists each exactly once, on the mount that changes it and on another, while names
 # come and go in it and are renamed. COUNT changes the number;
 # under the sanitizers it is 10,000.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 [[ ! ${PACT_SANITIZED:-} ]] || COUNT=${COUNT:-10000}
 count=${COUNT:-100000}

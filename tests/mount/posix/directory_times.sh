@@ -1,6 +1,7 @@
 #!/bin/bash
 # Programs keep a listing until the directory's mtime changes. So each mount shows new times whenever a name appears or
 # goes, also while its kernel has cached the old times.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

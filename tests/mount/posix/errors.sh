@@ -1,5 +1,6 @@
 #!/bin/bash
 # errno is part of the interface: what each call answers, with names of any bytes and at every limit.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 start_pactd

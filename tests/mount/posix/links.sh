@@ -1,7 +1,7 @@
 #!/bin/bash
 # A file with several hard links is the same file on all hosts, also after a restart. Unmodified programs that use
 # link(2) to lock, deliver and copy work.
-# Label: default fast essential
+# Label: default fast essential reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common

@@ -2,7 +2,7 @@
 # What each system call answers and does is what tmpfs answers and does, in the same run: tests/mount/posix/posix has the cases,
 # and posix.expected the differences that are meant, each with its reason. No other difference may show, and none of those
 # may be gone.
-# Label: default fast essential sample
+# Label: default fast essential sample reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 expected=$(cd "$(dirname "$0")" && pwd)/posix.expected
 

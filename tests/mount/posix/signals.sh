@@ -2,6 +2,7 @@
 # Signals to calls that block (10,000 of them with PACT_SOAK). A wait for a lock ends at once. Ctrl-C also ends a request that was not
 # sent, for lack of a replica: EINTR, and certainly not done. One that was sent is not interrupted: it ends with its
 # result, or at op_timeout.
+# Label: reloading delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Fifos and sockets: they connect programs on one host, and other hosts see their names.
-# Label: default
+# Label: default reloading delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 . "$(dirname "$0")/../support/lib.sh"
 

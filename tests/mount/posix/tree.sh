@@ -1,6 +1,7 @@
 #!/bin/bash
 # Whole trees of real files: copied in, compared, moved, archived, edited in place, still the same after a restart of
 # everything, and removed without a trace.
+# Label: reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 
 # /usr/include but for what is larger than a file here may be.

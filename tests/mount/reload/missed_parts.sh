@@ -2,7 +2,7 @@
 # Each part of a mount follows the changes that the mount has missed: a waiter gets its lock, a mapping shows the new content, and
 # the kernel forgets old names. That holds after a reload, a takeover, a killed worker and a reconnect. It also holds for a change
 # that arrives while a new worker restores its tables, and if no replica has the missed changes any more.
-# Label: default essential
+# Label: default essential delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/takeover.common

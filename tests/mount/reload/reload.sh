@@ -1,6 +1,6 @@
 #!/bin/bash
 # pactfs --reload replaces both processes of a mount, and programs keep all that they have. The cases are in carried.py.
-# Label: default essential sample
+# Label: default essential sample delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common

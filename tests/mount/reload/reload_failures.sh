@@ -1,5 +1,6 @@
 #!/bin/bash
 # A reload that cannot work changes nothing, and a kill during a reload does no more harm than at any other time.
+# Label: delays
 # shellcheck disable=SC2016  # The installed scripts expand their own variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Each kind of mount can be reloaded.
+# Label: delays
 # shellcheck disable=SC2016  # The inner shells expand their own variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

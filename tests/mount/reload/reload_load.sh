@@ -2,6 +2,7 @@
 # Reloads cause no error under SQLite, a contended lock, watchers and a container's volume. The programs are in load.py.
 #
 # COUNT=N makes so many reloads. OTHER=FILE alternates with another build of pactfs. TAKEOVERS=1 makes takeovers instead.
+# Label: delays
 # shellcheck disable=SC2016  # The container expands its own variables.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

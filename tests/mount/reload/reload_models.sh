@@ -1,5 +1,6 @@
 #!/bin/bash
 # The random calls of one_process.sh, fsx.sh and claims.sh keep their results while the mount is reloaded again and again.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common

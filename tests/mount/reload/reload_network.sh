@@ -1,5 +1,6 @@
 #!/bin/bash
 # A mount is reloaded over a slow link, and after each replica that its command line names has been replaced.
+# Label: delays
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 # shellcheck source=tests/mount/support/separate_hosts.common

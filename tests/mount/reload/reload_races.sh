@@ -1,6 +1,7 @@
 #!/bin/bash
 # Another host replaces a file and a symlink again and again while a mount is reloaded. A reload can fall between any two requests
 # of a call, and the kernel repeats a call only once after ESTALE. No call may fail, also if the reload's pause is long.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Today's program takes over a mount of the last release, and the other way round. The cases are in carried.py.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A reload reaches its own mount, although earlier mounts with the same device number are still ending.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

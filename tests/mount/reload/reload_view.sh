@@ -1,7 +1,7 @@
 #!/bin/bash
 # A reload fetches no unchanged content and no unused directory. The mount still has what it had loaded, and shows each change of
 # the pause.
-# Label: essential sample
+# Label: essential sample delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common

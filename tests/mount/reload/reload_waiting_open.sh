@@ -1,6 +1,7 @@
 #!/bin/bash
 # An open that arrives during a reload gets ESTALE, and the kernel repeats the open once. That repetition waits for another process's
 # rewrite, and must not get ESTALE from the next reloads.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/reload.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # With -o takeover, a pactfs in another container continues a mount, and programs keep all that they have (carried.py).
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/takeover.common

@@ -1,5 +1,6 @@
 #!/bin/bash
 # After a takeover that is refused, killed or frozen, the old process serves on.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/reload/takeover.common

@@ -90,7 +90,7 @@ cleanup() {
     cd /
     abandon_reloads
     for mnt in "${!MOUNT_PIDS[@]}"; do
-        umount -l "$mnt" 2>/dev/null
+        command umount -l "$mnt" 2>/dev/null
     done
     for pid in ${MOUNT_PIDS[@]+"${MOUNT_PIDS[@]}"} $PACTD_PID ${REPLICA_PIDS[@]+"${REPLICA_PIDS[@]}"} $(jobs -p); do
         kill -9 "$pid" 2>/dev/null
@@ -414,7 +414,7 @@ mount_at() {
         "$PACT_BIN/pactfs" "$servers" "$mnt" -f "$@" 2>"$mnt.log") &
     MOUNT_PIDS[$mnt]=$!
     started "$mnt.log" "${MOUNT_PIDS[$mnt]}" 'the mount answers' "the mount at $mnt"
-    start_reloads "$mnt"
+    start_reloads "$mnt" "$@"
 }
 
 start_mount() {
@@ -438,7 +438,6 @@ worker_of() {
 }
 
 stop_mount() {
-    stop_reloads "${MOUNT_PIDS[$1]}"
     umount "$1" || fail "cannot unmount $1"
     ended "${MOUNT_PIDS[$1]}" "the mount at $1"
     unset "MOUNT_PIDS[$1]"

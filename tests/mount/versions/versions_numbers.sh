@@ -1,6 +1,7 @@
 #!/bin/bash
 # With -o ro,versions, a program that compares inode numbers notices every new version, even one with the same size and
 # mtime. What leaves the content alone keeps the number.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/versions/versions.common

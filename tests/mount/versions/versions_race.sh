@@ -4,6 +4,7 @@
 # The second run has so large a directory that the mount fetches each large file's content on demand.
 # In the third run, another process syncs the readers' directory all the time.
 # Last, a script starts again and again while it is rewritten, so its start meets the ghosts that announce the writes.
+# Label: reloading delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

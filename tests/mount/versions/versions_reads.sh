@@ -2,7 +2,8 @@
 # -o ro,versions: an unchanged file costs no request, a descriptor keeps its version, watchers hear each change, and
 # nothing can be written. memory= bounds the old versions. All that goes on after a worker's death, after an outage, and
 # after a start from cache=FILE.
-# Label: default fast essential
+# This test runs without reloads, because it reads counters, which start again with each worker.
+# Label: default fast essential delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

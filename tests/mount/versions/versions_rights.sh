@@ -1,7 +1,7 @@
 #!/bin/bash
 # Tests -o ro,versions without root, and with a granted key. The mount gets no request at an open, but the rights must
 # still be enforced.
-# Label: essential
+# Label: essential reloading delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # With -o ro,versions, an open finds the new version after a sync of a directory, also if the change arrives during the
 # sync. The kernel has then locked the directory whose names must be invalidated. The cases are in versions_sync.py.
-# Label: essential
+# Label: essential reloading delays
 # shellcheck disable=SC2016  # what is given to `eval` expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
