@@ -120,6 +120,16 @@ check "  or 75, if its entry was taken away" exits_with 75 on a sh fair-lock "$W
 check "Python's lock raises LockLost then" grep -q 'LockLost.*may have been lost' \
     <(on a /usr/bin/python3 -B with_lock.py "$WORK/a/queue" sh -c 'rmdir "$0"/0*' "$WORK/a/queue" 2>&1)
 
+spawn a sh fair-lock "$WORK/a/orphan" sh -c 'echo $$ >job; exec sleep 1000'
+eventually test -s job || fail "the job does not start"
+kill -KILL "$PROGRAM_PID"
+wait "$SPAWNED" 2>/dev/null
+spawn b sh fair-lock "$WORK/b/orphan" touch next
+check "the job keeps the shell's lock if the script alone is killed" not happens_within 1 test -e next
+on a kill "$(<job)"
+check "  until the job ends" eventually test -e next
+wait "$SPAWNED"
+
 # These stand in for the script's programs. inotifywait fails, as it does when the user has no watches left.
 mkdir bin && on a mkdir "$WORK/a/queue/{seq}-holder"
 printf '#!/bin/sh\necho >>%s/looks; exit 1\n' "$WORK" >bin/inotifywait
