@@ -44,9 +44,9 @@ row() { # BEGINNING
 }
 
 row '`flock` | Yes. | The end of the process'
-row '`fcntl`, `lockf` | Yes. | The end of the process'
+row '`fcntl`, `lockf` | Yes. | As for `flock`.'
 row '`mkdir` | Yes. | Nothing. With `{owner=$$}`'
-row '`O_EXCL`, `set -C` | Yes. | Nothing. With `{owner=$$}`'
+row '`O_EXCL`, `set -C` | Yes. | As for `mkdir`.'
 row '`link`, as in `dotlockfile` | Yes, unless the program tests a pid'
 row '`flock` on a file that is removed after use | Only if each holder checks'
 freed=(flock lockf owned_mkdir owned_excl checked) left=(mkdir excl link)
