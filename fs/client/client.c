@@ -56,6 +56,22 @@ static int check_options(const struct client_options *options, char *text, size_
                      LIMIT_SESSION_TIMEOUT_MIN_MS, LIMIT_SESSION_TIMEOUT_MAX_MS);
 }
 
+static void choose_start(struct client *client, const struct client_options *options)
+{
+    struct client_start *start = &client->start;
+    client->events = start->events = options->events;
+    start->phase = !options->defers_changes ? START_OVER : options->saved != NULL ? START_HELD : START_LOADS;
+    start->wanted = start->phase;
+    if (start->phase != START_LOADS)
+        return;
+    struct client_events *events = &client->events;
+    events->changing = events->replaced = events->told = NULL;
+    events->changed = events->changes = NULL;
+    events->relinked = NULL;
+    events->last_content = NULL;
+    events->resync = NULL;
+}
+
 void client_free(struct client *client)
 {
     client_view_close(client);
@@ -94,7 +110,7 @@ int client_new(const struct client_options *options, struct client **client, cha
     if (wake_fd < 0)
         return error_say(ERR_TOO_MANY, text, text_len, "eventfd: %s", strerror(errno));
     struct client *opened = mem_new(sizeof *opened);
-    client_start_open(opened, options);
+    choose_start(opened, options);
     opened->missed.complete = true;
     opened->keys = options->keys;
     opened->key_file = options->key_file;
@@ -235,6 +251,28 @@ const char *client_ready_text(const struct link_keys *keys, int code)
     if (code == ERR_NO_QUORUM)
         return "there is no leader: no majority of the replicas can be reached, or their disks are full";
     return error_text(code);
+}
+
+bool client_hold(struct client *client)
+{
+    rank_assert_none();
+    mutex_lock(&client->mutex);
+    assert(client->start.wanted != START_OVER);
+    client->start.wanted = START_HELD;
+    client_wake_idle(client);
+    while (client->start.phase != START_HELD)
+        mutex_wait(&client->mutex, &client->moved, NULL);
+    mutex_unlock(&client->mutex);
+    return client->missed.complete;
+}
+
+void client_resume(struct client *client)
+{
+    mutex_lock(&client->mutex);
+    assert(client->start.phase == START_HELD);
+    client->start.wanted = START_OVER;
+    mutex_unlock(&client->mutex);
+    client_wake_idle(client);
 }
 
 /* --- requests --- */

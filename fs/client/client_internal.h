@@ -72,7 +72,7 @@ enum start_phase {
     START_OVER,
 };
 
-/* The state of client_start.c. Only the client thread writes `phase`, under the mutex. */
+/* Only the client thread writes `phase`, under the mutex. */
 struct client_start {
     enum start_phase phase;
     enum start_phase wanted;     /* It is `phase` or the next one. The mutex protects it. */
@@ -161,24 +161,17 @@ void client_note_progress(struct client *client, uint64_t nodes, uint64_t of); /
 void client_load_chunk(struct client *client, struct bytes chunk);
 void client_load_end(struct client *client);
 void client_show(struct client *client, struct state *loaded);
-/* These are the two halves of client_show. The first returns the former tree, or NULL if `loaded` is NULL. */
-struct state *client_replace(struct client *client, struct state *loaded);
-void client_resync(struct client *client, const struct state *before);
+/* Carries out what client_hold or client_resume has asked for. Call it between two messages. */
+void client_start_advance(struct client *client);
+/* Returns whether a message has to wait for client_resume. The caller then leaves the message alone. */
+bool client_start_defers(struct client *client, enum message_kind kind, const struct inbox_item *item,
+                         struct bytes encoded);
 /* With the mutex held: sends the queries that can go. */
 void client_send_queries(struct client *client);
 /* With the mutex held: why nobody answers. */
 int client_refusal(const struct client *client);
 /* With the mutex held: wakes the client thread if there is something for it to do. */
 void client_wake(struct client *client);
-
-/* --- client_start.c. All but the first function run in the client thread, without the mutex --- */
-
-void client_start_open(struct client *client, const struct client_options *options);
-/* Carries out what client_hold or client_resume has asked for. Call it between two messages. */
-void client_start_advance(struct client *client);
-/* Returns whether a message has to wait for client_resume. The caller then leaves the message alone. */
-bool client_start_defers(struct client *client, enum message_kind kind, const struct inbox_item *item,
-                         struct bytes encoded);
 
 /* --- client_dial.c --- */
 

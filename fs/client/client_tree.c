@@ -63,7 +63,8 @@ void client_load_chunk(struct client *client, struct bytes chunk)
         client_note_progress(client, loader_nodes(client->tree.loader), client->tree.nodes);
 }
 
-struct state *client_replace(struct client *client, struct state *loaded)
+/* Returns the former tree. With `loaded` NULL, the present tree stays, and only the callbacks run. */
+static struct state *replace_tree(struct client *client, struct state *loaded)
 {
     if (client->events.changing != NULL)
         client->events.changing(client->events.arg);
@@ -81,7 +82,7 @@ static void forget_missed(struct client *client)
     client->missed.complete = true;
 }
 
-void client_resync(struct client *client, const struct state *before)
+static void tell_resync(struct client *client, const struct state *before)
 {
     if (client->events.resync != NULL)
         client->events.resync(client->events.arg, before);
@@ -92,9 +93,9 @@ void client_resync(struct client *client, const struct state *before)
 void client_show(struct client *client, struct state *loaded)
 {
     missed_join(&client->missed, &client->view.missed);
-    struct state *before = client_replace(client, loaded);
+    struct state *before = replace_tree(client, loaded);
     if (client->start.phase == START_OVER && state_zxid(before) > 0)
-        client_resync(client, before);
+        tell_resync(client, before);
     else if (client->start.phase == START_OVER)
         forget_missed(client);
     state_free(before);
@@ -111,4 +112,55 @@ void client_load_end(struct client *client)
         client_show(client, loaded);
     else
         client_broken(client, code);
+}
+
+/* --- client_options.defers_changes. For the client's owner, the start is one client_show with a pause in the middle
+ * --- */
+
+static void enter_phase(struct client *client, enum start_phase phase)
+{
+    mutex_lock(&client->mutex);
+    client->start.phase = phase;
+    pthread_cond_broadcast(&client->moved);
+    mutex_unlock(&client->mutex);
+}
+
+void client_start_advance(struct client *client)
+{
+    struct client_start *start = &client->start;
+    if (start->phase == START_OVER)
+        return;
+    mutex_lock(&client->mutex);
+    const enum start_phase wanted = start->wanted;
+    mutex_unlock(&client->mutex);
+    if (wanted == start->phase)
+        return;
+    if (wanted == START_HELD) {
+        client->events = start->events;
+        replace_tree(client, NULL);
+    } else {
+        tell_resync(client, NULL);
+    }
+    enter_phase(client, wanted);
+}
+
+/* SYNCED waits too, because its caller expects that the callbacks have told all earlier changes. */
+static bool follows_tree(enum message_kind kind)
+{
+    return kind == MESSAGE_RECORDS || kind == MESSAGE_ENTRIES || kind == MESSAGE_SNAPSHOT_BEGIN ||
+           kind == MESSAGE_SNAPSHOT_CHUNK || kind == MESSAGE_SNAPSHOT_END || kind == MESSAGE_SYNCED;
+}
+
+/* Dropping the link loses nothing, because the next link brings a new view and the missed changes. */
+bool client_start_defers(struct client *client, enum message_kind kind, const struct inbox_item *item,
+                         struct bytes encoded)
+{
+    struct inbox *deferred = &client->start.deferred;
+    if (client->start.phase != START_HELD || !follows_tree(kind))
+        return false;
+    if (deferred->len + encoded.len <= LIMIT_MISSED_BYTES)
+        inbox_add(deferred, item, encoded.at);
+    else
+        client_redial(client);
+    return true;
 }
