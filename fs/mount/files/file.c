@@ -17,14 +17,18 @@
 #include "replica/state/apply/changes.h"
 #include "replica/state/base/time_math.h"
 
+/* Until the clocks are compared, each commit seems to be the latest. Sums with this value do not overflow. */
+#define LEADER_AHEAD_UNKNOWN_NS (INT64_MIN / 4)
+
 struct files {
     struct mutex lock;
     pthread_cond_t released; /* A RELEASE may have dropped a buffer. */
     struct written *written;
     struct file *table, *closing;
     struct unnamed_room unnamed;
-    uint64_t wakes_ms;               /* When the thread of writeback.h calls files_tick next. */
-    _Atomic int64_t leader_ahead_ns; /* How far the leader's clock is ahead of this host's. */
+    uint64_t wakes_ms;                /* When the thread of writeback.h calls files_tick next. */
+    _Atomic int64_t leader_ahead_ns;  /* How far the leader's clock is ahead of this host's. */
+    _Atomic bool has_compared_clocks; /* Until then leader_ahead_ns is only a lower bound. */
 };
 
 static void log_loss(void *arg, const struct written_loss *loss)
@@ -47,6 +51,7 @@ struct files *files_new(struct mount *mount, uint32_t commit_ms)
         .is_reaped = inquire_reaped, .lost = log_loss, .rewritten = forget_loss, .arg = mount};
     files->written = written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, hooks);
     files->wakes_ms = UINT64_MAX;
+    files->leader_ahead_ns = LEADER_AHEAD_UNKNOWN_NS;
     return files;
 }
 
@@ -226,9 +231,33 @@ void files_compare_clocks(struct mount *mount, uint64_t zxid, uint64_t submitted
     const int64_t least_ns = time_plus(state_stamp_ns(state), -clock_wall_ns());
     const int64_t most_ns = time_plus(least_ns, (int64_t)(clock_ns() - submitted_ns));
     const int64_t known_ns = least_ns <= 0 && most_ns >= 0 ? 0 : mount->files->leader_ahead_ns;
-    if (!zxid || zxid == state_zxid(state))
+    if (!zxid || zxid == state_zxid(state)) {
         mount->files->leader_ahead_ns = known_ns < least_ns || known_ns > most_ns ? least_ns : known_ns;
+        mount->files->has_compared_clocks = true;
+    }
     client_unlock(mount->client);
+}
+
+struct clock_request {
+    struct mount *mount;
+    uint64_t submitted_ns;
+};
+
+static void finish_clock_request(void *arg, const struct result *result)
+{
+    struct clock_request *request = arg;
+    if (result->zxid)
+        files_compare_clocks(request->mount, result->zxid, request->submitted_ns);
+    free(request);
+}
+
+void files_request_clock(struct mount *mount)
+{
+    if (mount->read_only || mount->files->has_compared_clocks)
+        return;
+    struct clock_request *request = mem_alloc(sizeof *request);
+    *request = (struct clock_request){mount, clock_ns()};
+    client_submit(mount->client, &(struct request){.kind = OP_NOOP}, finish_clock_request, request);
 }
 
 /* A file that is open already follows the tree here too. No change reports that its content has been fetched, or that

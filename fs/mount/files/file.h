@@ -69,6 +69,8 @@ void files_changed(struct mount *mount, const struct changes *changes);
  * applied, and with the clock_ns of that request's submission.
  * With `zxid` 0, the last entry counts, which must be younger than `submitted_ns`. */
 void files_compare_clocks(struct mount *mount, uint64_t zxid, uint64_t submitted_ns);
+/* Submits an empty request for that comparison, unless this worker has made one. It does not wait. */
+void files_request_clock(struct mount *mount);
 /* Turns an unnamed file into the znode `id`. *last is its data so far (a reference for the caller). Returns false if
  * the file is no longer open. */
 bool files_name(struct mount *mount, fuse_ino_t ino, uint64_t id, struct data **last);

@@ -166,6 +166,7 @@ static void on_resync(void *arg, const struct state *before)
     else if (!knows_missed && mount->resumed)
         drop_inherited_pages(mount, serving->backlog.announced);
     orphans_replaced(mount);
+    files_request_clock(mount);
     cache_resynced(mount->cache, knows_missed || before);
     changes_free(&difference);
 }

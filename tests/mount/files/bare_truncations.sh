@@ -1,6 +1,6 @@
 #!/bin/bash
 # Rules 1 and 11 of WRITING hold with older replicas, with a granted key, and on a host whose clock is wrong.
-# Label: reloading delays
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 preload=$(find /usr/lib -name libfaketimeMT.so.1 -print -quit)
@@ -32,6 +32,10 @@ judge() { # WHAT
     stop_mount "$a"
 }
 
+# A new worker has not seen what the mount's start has shown.
+reload_mount() { "$PACT_BIN/pactfs" --reload "$a"; }
+kill_worker() { kill -9 "$(worker_of "$(mount_pid "$a")")"; }
+
 for version in 14 "$(newest_version)"; do
     KEYS=$WORK/keys-$version
     "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null || fail "no keys"
@@ -45,6 +49,12 @@ for version in 14 "$(newest_version)"; do
     for offset in +1h -1h; do
         LD_PRELOAD=$preload FAKETIME=$offset FAKETIME_DONT_FAKE_MONOTONIC=1 start_mount "$a"
         judge "with the clock at $offset and state version $version"
+    done
+    for renew in reload_mount kill_worker; do
+        [[ $renew != kill_worker ]] || needs resent_calls || continue
+        LD_PRELOAD=$preload FAKETIME=+1h FAKETIME_DONT_FAKE_MONOTONIC=1 start_mount "$a"
+        $renew || fail "$renew has failed"
+        judge "with a wrong clock after $renew at state version $version"
     done
     stop_mount "$b"
     stop_pactd
