@@ -155,6 +155,18 @@ struct handle *handle_next(const struct file *file, const struct handle *after)
     return next ? written_descriptor_facts(next).owner : NULL;
 }
 
+bool handles_have_creator(struct mount *mount, fuse_ino_t ino, pid_t pid)
+{
+    files_lock(mount);
+    const struct file *file = files_find(mount, ino);
+    const struct handle *handle = file ? handle_next(file, NULL) : NULL;
+    while (handle && !handle->mode.creates)
+        handle = handle_next(file, handle);
+    const bool is_creator = handle && handle->mode.opener == pid;
+    files_unlock(mount);
+    return is_creator;
+}
+
 void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set)
 {
     if (set)

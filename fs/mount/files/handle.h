@@ -64,6 +64,8 @@ int handle_open(struct handle *handle, struct data *data, struct visit *visit);
 /* Walks a file's handles in the order of their opens, under the lock of file.h. NULL is before the first and after the
  * last. */
 struct handle *handle_next(const struct file *file, const struct handle *after);
+/* Returns whether a process has created the file by an open whose handle still exists. */
+bool handles_have_creator(struct mount *mount, fuse_ino_t ino, pid_t pid);
 /* Returns the handle of an fh, locked and with a reference, or NULL. */
 struct handle *handle_lock(struct mount *mount, uint64_t fh);
 void handle_unlock(struct handle *handle); /* Also releases the reference. */

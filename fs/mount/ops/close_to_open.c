@@ -8,6 +8,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/files/file.h"
+#include "fs/mount/files/handle.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/retry.h"
 #include "fs/mount/processes/inquiry.h"
@@ -160,6 +161,14 @@ static bool may_judge_by_old(fuse_req_t req, const struct node_stat *stat)
            inquire_opens(fuse_req_ctx(req)->pid, &(int){0}) == ANSWER_YES && retry_peek(req, stat->id) == RETRY_NONE;
 }
 
+/* The kernel also asks for the attributes of a file that the open has just created. It must not repeat that open,
+ * because the file then exists. */
+static bool has_created(fuse_req_t req, uint64_t id, int flags)
+{
+    struct mount *mount = mount_of(req);
+    return (flags & O_CREAT) && handles_have_creator(mount, inode_of(mount, id), process_of(fuse_req_ctx(req)->pid));
+}
+
 bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call))
 {
     struct mount *mount = mount_of(req);
@@ -176,7 +185,8 @@ bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(str
     if (!would_refuse(req, &stat, (opens == ANSWER_NO ? 0 : access_of_flags(flags)) & doubted))
         return false;
     struct trail trail = {.began_ms = trail_start_ms(),
-                          .repeated = opens != ANSWER_YES || retry_peek(req, id) != RETRY_NONE};
+                          .repeated =
+                              opens != ANSWER_YES || retry_peek(req, id) != RETRY_NONE || has_created(req, id, flags)};
     end_trail(mount, &trail, id);
     struct call *call = call_new(req, finish_refusal_sync);
     call->copy = mem_copy(&trail, sizeof trail);
