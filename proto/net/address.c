@@ -1,6 +1,7 @@
 #include "proto/net/address.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -148,11 +149,34 @@ int address_resolve(const char *address, struct address *to)
     return err;
 }
 
+static bool kernel_has_ipv6(void)
+{
+    const int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return errno != EAFNOSUPPORT;
+    close(fd);
+    return true;
+}
+
+/* [::] stands for all addresses of both families. On a kernel without IPv6, those are the addresses of IPv4. */
+static void fall_back_to_ipv4(struct address *address)
+{
+    const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)&address->at;
+    if (!is_v6(address) || !IN6_IS_ADDR_UNSPECIFIED(&v6->sin6_addr) || kernel_has_ipv6())
+        return;
+    const struct sockaddr_in any = {.sin_family = AF_INET, .sin_port = v6->sin6_port};
+    *address = (struct address){.len = sizeof any};
+    memcpy(&address->at, &any, sizeof any);
+    (void)write_url(address); /* A numeric address always fits. */
+}
+
 int address_find(const char *address, struct addresses *to, char *text, size_t text_len)
 {
     const int err = address_resolve_all(address, to);
     if (err != ERR_OK)
         address_explain(address, err, text, text_len);
+    else
+        fall_back_to_ipv4(&to->list[0]);
     return err;
 }
 

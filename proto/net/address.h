@@ -35,7 +35,8 @@ int address_resolve_until(const char *address, uint64_t until_ms, struct address
 /* These three wait with ADDRESS_NO_LIMIT, and so do address_listen, address_is_loopback and address_is_here. A loop
  * must not give them a new name. */
 int address_resolve_all(const char *address, struct addresses *to);
-int address_resolve(const char *address, struct address *to);                             /* the first */
+int address_resolve(const char *address, struct address *to); /* the first */
+/* On a kernel without IPv6, it gives 0.0.0.0 for [::], which stands for all addresses of both families. */
 int address_find(const char *address, struct addresses *to, char *text, size_t text_len); /* all, or what is wrong */
 /* Writes the message for ERR_INVALID or ERR_UNREACHABLE. */
 void address_explain(const char *address, int err, char *text, size_t text_len);
