@@ -245,11 +245,12 @@ const struct command commands[] = {
      "",
      GROUP_TREES,
      NULL,
-     {"backup", "[--check | --stale] FILE | --retain COUNT [--metrics FILE] DIR",
+     {"backup", "[--check | --stale] FILE | (--latest | --retain COUNT [--metrics FILE]) DIR",
       "Write the whole state to a file, for a restore.",
       "If FILE is -, write to standard output.\n"
       "--check         only read and verify FILE\n"
       "--stale         if no majority is left, back up a surviving replica\n"
+      "--latest        verify the backup in DIR that was taken last, and print its path\n"
       "--retain COUNT  add a verified backup to DIR, and keep only the newest COUNT\n"
       "--metrics FILE  write the time of the last success to FILE, for Prometheus",
       "--retain 14 backups"}},

@@ -27,6 +27,7 @@ static const struct option options[] = {
     {"if-version", required_argument, NULL, OF_COMMANDS},
     {"after", required_argument, NULL, OF_COMMANDS},
     {"check", no_argument, NULL, OF_COMMANDS},
+    {"latest", no_argument, NULL, OF_COMMANDS},
     {"stale", no_argument, NULL, OF_COMMANDS},
     {"as", required_argument, NULL, OF_COMMANDS},
     {"key-out", required_argument, NULL, OF_COMMANDS},

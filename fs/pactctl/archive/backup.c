@@ -123,16 +123,29 @@ static int add_to_series(struct tool *tool, const char *directory, int64_t count
     return code;
 }
 
+static int print_latest(const struct tool *tool, const char *directory)
+{
+    char *path;
+    const int code = series_find_latest(directory, &path);
+    if (code != EXIT_DONE)
+        return code;
+    if (tool->json)
+        json_print(json_pack("{s:o}", "file", json_text(path, strlen(path))));
+    else
+        puts(path);
+    free(path);
+    return EXIT_DONE;
+}
+
 int command_backup(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"check", no_argument, NULL, 'c'},
-                                            {"stale", no_argument, NULL, 's'},
-                                            {"retain", required_argument, NULL, 'r'},
-                                            {"metrics", required_argument, NULL, 'm'},
-                                            {0}};
+    static const struct option options[] = {
+        {"check", no_argument, NULL, 'c'},         {"latest", no_argument, NULL, 'l'},
+        {"stale", no_argument, NULL, 's'},         {"retain", required_argument, NULL, 'r'},
+        {"metrics", required_argument, NULL, 'm'}, {0}};
     const char *metrics = NULL;
     int64_t retained = 0;
-    bool only_checks = false, may_be_stale = false;
+    bool only_checks = false, may_be_stale = false, finds_latest = false;
     for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
             return usage_if(option_refusal(words[0]));
@@ -141,7 +154,12 @@ int command_backup(struct tool *tool, int count, char **words)
         metrics = c == 'm' ? optarg : metrics;
         only_checks |= c == 'c';
         may_be_stale |= c == 's';
+        finds_latest |= c == 'l';
     }
+    if (finds_latest && (only_checks || may_be_stale || retained > 0 || metrics != NULL || count - optind != 1))
+        return usage("backup --latest takes a directory, and no other option");
+    if (finds_latest)
+        return print_latest(tool, words[optind]);
     if (only_checks && may_be_stale)
         return usage("backup takes either --check or --stale");
     if (retained > 0 ? only_checks || may_be_stale || count - optind != 1 : metrics != NULL)

@@ -119,6 +119,50 @@ int series_trim(const char *directory, const char *newest, int64_t count)
     return code;
 }
 
+/* A file whose time cannot be read may still be the wanted backup, if its name says so or if it cannot be opened. The
+ * time of its last change counts then. Returns false for any other file. */
+static bool find_backup_time(const char *path, int64_t *taken_ns)
+{
+    struct stat status;
+    struct member member;
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode))
+        return false;
+    if (describe_backup(path, &member)) {
+        *taken_ns = member.info.taken_ns;
+        return true;
+    }
+    if (fnmatch("*.backup", path, 0) != 0 && access(path, R_OK) == 0) {
+        fail("warning: %s is no backup", path);
+        return false;
+    }
+    fail("warning: the time in %s cannot be read", path);
+    *taken_ns = status.st_mtim.tv_sec * INT64_C(1000000000) + status.st_mtim.tv_nsec;
+    return true;
+}
+
+int series_find_latest(const char *directory, char **path)
+{
+    struct paths paths = {0};
+    const char *latest = NULL;
+    int64_t latest_ns = 0;
+    int code = list_series(directory, "!(*.partial)", &paths);
+    for (size_t i = 0; i < paths.count; i++) {
+        int64_t taken_ns;
+        if (find_backup_time(paths.list[i], &taken_ns) && (latest == NULL || taken_ns > latest_ns)) {
+            latest = paths.list[i];
+            latest_ns = taken_ns;
+        }
+    }
+    if (latest != NULL && is_intact(latest))
+        *path = mem_text(latest);
+    else if (latest != NULL)
+        code = fail("the latest backup in %s cannot be used; name another file", directory);
+    else if (code == EXIT_DONE)
+        code = fail("%s has no backup", directory);
+    free_paths(&paths);
+    return code;
+}
+
 int series_write_metrics(const char *path, bool has_succeeded)
 {
     if (!has_succeeded && access(path, F_OK) == 0)
