@@ -33,7 +33,7 @@ spec:
           # A killed mount cannot end the lock's holder, and the volume stays dead until the container restarts. This probe ends
           # the container before the session's 10 seconds are over. The probe passes during an outage of the replicas.
           livenessProbe:
-            exec: { command: [stat, --file-system, /pact] }
+            exec: { command: [stat, -f, /pact] }
             periodSeconds: 2
             timeoutSeconds: 30
             failureThreshold: 1

@@ -1,5 +1,5 @@
 # examples/helm/plain-manifests has rendered this file from the chart.
-# Mounts the tree at /mnt/pactfs/pact on every node.
+# Mounts the tree at /mnt/pactfs/pact on every Linux node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -11,13 +11,16 @@ spec:
     matchLabels: { app.kubernetes.io/name: pactfs }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: pactfs }
+      labels:
+        app.kubernetes.io/name: pactfs
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         - operator: Exists
-      priorityClassName: pactfs
+      priorityClassName: "pactfs"
       hostPID: true # The mount identifies the processes of other pods.
       hostNetwork: true # Sessions and locks show the node's name.
       dnsPolicy: ClusterFirstWithHostNet
@@ -76,10 +79,3 @@ spec:
             secretName: "pactfs-keys"
             defaultMode: 0400
             items: [{ key: mount.key, path: mount.key }]
----
-# When a node runs short of memory, the pods that use the mount are evicted before the mount.
-apiVersion: scheduling.k8s.io/v1
-kind: PriorityClass
-metadata:
-  name: pactfs
-value: 1000000

@@ -32,40 +32,46 @@ spec:
     matchLabels: { app.kubernetes.io/name: pactd }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: pactd }
+      labels:
+        app.kubernetes.io/name: pactd
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 718
-        runAsGroup: 718
         fsGroup: 718
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 718
+        runAsNonRoot: true
+        runAsUser: 718
+        seccompProfile:
+          type: RuntimeDefault
+      priorityClassName: "pactfs"
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: "kubernetes.io/hostname"
-                labelSelector:
-                  matchLabels: { app.kubernetes.io/name: pactd }
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: pactd
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       containers:
         - name: pactd
           image: pactfs
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           command: [pactd]
           envFrom: [{ configMapRef: { name: pactd } }]
           env:
             - { name: PACTD_DATA, value: /var/lib/pactfs/data }
             - { name: PACTD_KEY, value: /etc/pactfs/replica.key }
-            - { name: PACTD_LISTEN, value: 0.0.0.0 }
-            - { name: PACTD_HTTP, value: "0.0.0.0:7381" }
-            - { name: PACTD_ZOOKEEPER, value: "0.0.0.0:2181" }
+            - { name: PACTD_LISTEN, value: "::" } # This means all addresses, also on a kernel without IPv6.
+            - { name: PACTD_HTTP, value: "[::]:7381" }
+            - { name: PACTD_ZOOKEEPER, value: "[::]:2181" }
             - { name: PACTD_ZOOKEEPER_PLAIN, value: "yes" }
             - { name: PACTD_HISTORY, value: "24h" }
             - { name: PACTD_SILENCE, value: "1000" }
@@ -110,3 +116,10 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 4Gi }
+---
+# On a full node, other pods make room for a mount or a replica. Both have this class, so that neither evicts the other.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: pactfs
+value: 1000000

@@ -41,7 +41,7 @@ spec:
               exec 9</mnt/pact/worker/lock
               echo 'waiting for the lock'
               flock 9 & wait $!
-              while stat --file-system /dev/fd/9 >/dev/null; do
+              while stat -f /dev/fd/9 >/dev/null; do
                   echo "working with: $(cat /mnt/pact/worker/config)"
                   sleep 1
               done

@@ -1,5 +1,9 @@
 # docs/kubernetes.md has the procedures.
 
+global:
+  imageRegistry: "" # takes the place of the registry in image.repository
+  imagePullSecrets: [] # further Secrets, each as a name or as { name: NAME }
+
 image:
   repository: pactfs # built from examples/container/Containerfile
   tag: "" # The default is the chart's appVersion.
@@ -25,8 +29,18 @@ replica:
   filesSecret: "" # A Secret with files that the options name. The files appear in /etc/pactfs-files.
   spread: preferred # With `required`, no two replicas share a value of the topology key.
   topologyKey: kubernetes.io/hostname
+  topologySpreadConstraints: [] # A constraint without a labelSelector counts the release's replicas.
+  affinity: {} # A podAntiAffinity takes the place of `spread`. A nodeAffinity also places the jobs.
   nodeSelector: {} # This value and the next also place the jobs.
   tolerations: []
+  # The mounts get the same class, so that no mount can evict a replica. With mounts, the default is a class with the value 1000000.
+  priorityClassName: ""
+  podLabels: {}
+  podAnnotations: {}
+  # These fields replace the chart's, which pass Pod Security `restricted` with the user and group 718. A null removes a field. The
+  # jobs get the same fields.
+  podSecurityContext: {}
+  securityContext: {}
 
 mount:
   enabled: true
@@ -34,8 +48,16 @@ mount:
   # There is no limit, because a mount that the kernel kills takes all locks of its node with it.
   resources:
     requests: { cpu: 50m, memory: 256Mi }
-  nodeSelector: {}
+  nodeSelector: {} # The chart adds kubernetes.io/os: linux.
   tolerations: [{ operator: Exists }]
+  podLabels: {}
+  podAnnotations: {}
+
+jobs:
+  labels: {}
+  annotations: {}
+  podLabels: {}
+  podAnnotations: {} # A service mesh's sidecar can keep a job from ending, so switch its injection off here.
 
 # Each team gets the directory /teams/NAME, and a claim for that directory in its namespace. Write `web: {}` for the defaults.
 teams: {}
@@ -49,6 +71,9 @@ zookeeper:
   tls:
     secret: "" # A Secret with tls.crt and tls.key opens port 2281.
     clientCertificates: true # Clients need a certificate from the authority in the Secret's ca.crt.
+  service: # RELEASE-zookeeper
+    type: "" # The default is ClusterIP. Clients outside the cluster also need an ipBlock in `clients`.
+    annotations: {}
   # Who may reach both ports, as peers of a NetworkPolicy. An empty list admits everybody.
   clients:
     - namespaceSelector: {}
@@ -66,7 +91,7 @@ backup:
   schedule: "" # as for cron, such as "0 3 * * *"
   retain: 14
 
-# A file in backup.claim, or `latest`. Only replicas that have all lost their data use the file.
+# A file in backup.claim, or `latest` for the backup that was taken last. Only replicas that have all lost their data use the file.
 restore: ""
 
 # Renders the manifests of examples/kubernetes, which have fixed names and paths, and no jobs.

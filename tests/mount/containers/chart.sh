@@ -44,6 +44,7 @@ check "a team's name is no path" refuses a/b teams.a/b.namespace=a
 check "a quota needs a size" refuses bytes teams.web.quota.bytes=much
 check "the chart's own options of pactd are refused" refuses ensemble replica.options.ensemble=x
 check "a restore needs the backups' claim" refuses backup.claim restore=latest
+check "a label that selectors use is refused" refuses app.kubernetes.io/name 'replica.podLabels.app\.kubernetes\.io/name=x'
 
 render all a-b c "${all[@]}"
 render again a-b c "${all[@]}" --is-upgrade
@@ -53,6 +54,59 @@ check "each team has a claim" holds all '[of("PersistentVolumeClaim").metadata |
 check "only the port with TLS is open" holds all '[.. | numbers | select(IN(2181, 2281))] | unique == [2281]'
 render three a-b c "${all[@]}" --set replicas=3,restore=
 check "scaling and restoring replace no pod" agree all three 'of("StatefulSet", "DaemonSet").spec.template'
+
+check "no two objects have one name" holds all 'map([.kind, .metadata.namespace, .metadata.name]) | length == (unique | length)'
+check "a job that changes the members ends before Helm's default timeout" \
+    holds all '[of("Job").spec | select(tostring | contains("pactctl member set")).activeDeadlineSeconds] == [280, 280]'
+check "mounts and replicas have the chart's class" \
+    holds all '[of("DaemonSet", "StatefulSet").spec.template.spec.priorityClassName, of("PriorityClass").metadata.name] | unique | length == 1'
+render other-image a-b c "${all[@]}" --set image.tag=other
+check "for kubectl, another image renames each job" not grep -Fxf <(holds all 'of("Job").metadata.name') <(holds other-image 'of("Job").metadata.name')
+check "for kubectl, no job may delete the replicas" holds all 'all(of("Role").rules[].resources[]; . != "statefulsets")'
+render for-helm a-b c --api-versions batch/v1/Job
+check "for Helm, the hooks keep their names" \
+    holds for-helm '[of("Job").metadata | select(.annotations["helm.sh/hook"]).name] | sort == ["c-keys", "c-members", "c-setup"]'
+
+cat >"$WORK/usual.yaml" <<'END'
+global: {imageRegistry: "mirror.example:5000", imagePullSecrets: [first, {name: second}, registry]}
+image: {repository: registry.example.com/tools/pactfs, tag: new}
+replica:
+  priorityClassName: high
+  podLabels: &added {added: "yes"}
+  podAnnotations: *added
+  podSecurityContext: {runAsUser: null, fsGroup: 5}
+  securityContext: {readOnlyRootFilesystem: false}
+  affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: []}}
+  topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]
+mount: {podLabels: *added, podAnnotations: *added, nodeSelector: {pool: web}}
+jobs: {labels: *added, annotations: *added, podLabels: *added, podAnnotations: *added}
+zookeeper: {service: {type: NodePort, annotations: *added}}
+END
+render usual a b "${all[@]}" --values "$WORK/usual.yaml"
+pods='.. | objects | select(.spec?.containers?)'
+restricted="$pods | .spec | select(.hostPID | not)"
+check "each image comes from the global registry" holds usual '[.. | .image? | strings] | unique == ["mirror.example:5000/tools/pactfs:new"]'
+check "each pod has all pull secrets" holds usual "all($pods; [.spec.imagePullSecrets[].name] == [\"first\", \"second\", \"registry\"])"
+check "each pod and job has the labels and annotations" \
+    holds usual "all(($pods), of(\"Job\"), of(\"CronJob\").spec.jobTemplate; .metadata | .labels.added and .annotations.added)"
+check "the security context is changed field by field" holds usual "all($restricted;
+    (.securityContext | .runAsNonRoot and .fsGroup == 5 and (has(\"runAsUser\") | not)) and
+    all(.containers[], .initContainers[]?; .securityContext | .readOnlyRootFilesystem == false and .capabilities))"
+check "replicas and jobs have the node affinity" holds usual "all($restricted; .affinity.nodeAffinity)"
+check "the replicas are still spread, by their own labels" holds usual 'of("StatefulSet").spec | .selector as $selector | .template.spec |
+    .affinity.podAntiAffinity and .topologySpreadConstraints[0].labelSelector == $selector'
+check "the mounts get the replicas' class" holds usual '[of("DaemonSet", "StatefulSet").spec.template.spec.priorityClassName] == ["high", "high"]'
+check "mounts run only on Linux" holds usual 'of("DaemonSet").spec.template.spec.nodeSelector == {pool: "web", "kubernetes.io/os": "linux"}'
+check "the Service has its type and annotations" holds usual 'any(of("Service"); .spec.type == "NodePort" and .metadata.annotations.added)'
+
+# With --reuse-values, an upgrade has the defaults of the earlier chart.
+cp -r "$CHART" "$WORK/chart"
+if git show 27278d17:examples/helm/pactfs/values.yaml >"$WORK/chart/values.yaml" 2>/dev/null; then
+    CHART=$WORK/chart render reused a-b c "${all[@]}"
+    check "the values of 1.5.0 give the same pods" agree all reused 'of("StatefulSet", "DaemonSet", "CronJob")'
+else
+    leave_out "this clone lacks the chart of 1.5.0"
+fi
 
 render same-name other c "${all[@]}"
 render same-letters a b-c "${all[@]}"
@@ -91,11 +145,30 @@ await_data() { # I
     FOUNDED=yes PACTD_ENSEMBLE=$ENSEMBLE PACTD_DATA=$WORK/data-$1 PACTD_CONFIG=$WORK/$1.conf timeout 120 "$CHART/scripts/await-data"
 }
 serve_backup() { timeout 120 "$CHART/scripts/serve-backup" backups "$1"; }
-prepare_upgrade() { SETTINGS=$1 INSTALLED_SETTINGS=old MEMBERS=$ENSEMBLE PACTD_ENSEMBLE=$ENSEMBLE "$CHART/scripts/prepare-upgrade"; }
+prepare_upgrade() { # SETTINGS [MEMBERS]
+    SETTINGS=$1 INSTALLED_SETTINGS=old MEMBERS=${2:-$ENSEMBLE} PACTD_ENSEMBLE=$ENSEMBLE "$CHART/scripts/prepare-upgrade"
+}
+ensure_keys() { # VARIABLE=VALUE...
+    env SECRET=keys CREATES_KEYS=true PACTFS_KEY=missing REPLICAS_URL="file://$WORK/missing" CALL_API='cat >secret.json' "$@" \
+        "$CHART/scripts/ensure-keys"
+}
 tolerates() { ctl --json health | jq -e ".healthy and .failure_tolerance == $1"; }
 
+mkdir job
+cd job || exit 1
+check "a founded cluster with its keys passes" ensure_keys FOUNDED=yes PACTFS_KEY="$PACTFS_KEY"
+check "a founded cluster without its keys fails" not ensure_keys FOUNDED=yes
+check "the user's Secret may come later" ensure_keys CREATES_KEYS=false
+check "no keys have been made so far" not test -e secret.json
+check "a new release gets keys" ensure_keys
+check "the Secret has both keys" jq -e '.data | map_values(length > 0) == {"replica.key": true, "mount.key": true}' secret.json
+cd .. || exit 1
+
+CHECK_PERMIT=false check "a job that Helm has given up fails" not prepare_upgrade old "${ENSEMBLE%%,*}"
+check "that job has removed no member" tolerates 1
+
 mkdir backups
-for name in first second; do ctl create /$name x && ctl backup --retain 2 backups; done >/dev/null
+{ ctl create /first x && ctl backup --retain 2 backups && ctl create /second x && ctl backup 'backups/a copy'; } >/dev/null
 ctl create /third x >/dev/null
 check "a running ensemble needs no backup" serve_backup missing
 check "an empty replica may join a leader" await_data 4

@@ -1,7 +1,8 @@
 #!/bin/bash
 # The Helm chart and the commands of docs/kubernetes.md work on a real cluster with three nodes. Restricted pods write, watch, hold
 # locks and keep ZooKeeper sessions through upgrades, rollbacks and changes of members. Then a mount, a node and all volumes are lost.
-# PACT_EARLIER_BIN names the programs to install first, of 1.5.0 or later. By default those are stripped copies of today's programs.
+# The first installation has the chart and the programs of 1.5.0, and is upgraded on full nodes. Commands fail, and are corrected.
+# PACT_EARLIER_BIN names other programs to install first.
 # STEPS="NAME …" chooses the steps after the installation.
 # Label: soak
 # shellcheck disable=SC2016,SC2317  # the pods' shells expand what they are given, and the steps are called by name
@@ -9,7 +10,7 @@
 # shellcheck source=tests/mount/containers/kubernetes.common
 . "$(dirname "$0")/kubernetes.common"
 
-CHART=examples/helm/pactfs
+CHART=examples/helm/pactfs RELEASE=27278d17
 
 web() { kubectl -n web "$@"; }
 upgrade() { helm -n "$NAMESPACE" upgrade pactfs "$CHART" --reuse-values "$@"; }
@@ -19,6 +20,7 @@ keys() { k get secret pactfs-keys -o 'jsonpath={.data}'; }
 pod_ids() { k get pods -o 'jsonpath={.items[*].metadata.uid}' "$@"; }
 pod_on() { kubectl -n "$1" get pod -l "app.kubernetes.io/name=$2" --field-selector "spec.nodeName=$3" -o name; } # NAMESPACE NAME NODE
 tree_on() { on "$1" env -C "/var/lib/pactfs.$NAMESPACE.pactfs/pact" "${@:2}"; }
+has_running() { [[ $(k get pods -l app.kubernetes.io/name=pactd --field-selector status.phase=Running -o name | wc -l) == "$1" ]]; }
 has_members() { pactctl --json health | jq -e ".members == $1 and .failure_tolerance == $2"; } # COUNT TOLERANCE
 prints() { local said && said=$("${@:2}" 2>&1); echo "$said"; [[ $said == *"$1"* ]]; }        # TEXT COMMAND...
 
@@ -57,14 +59,87 @@ leading_worker() {
 }
 node_of() { web get pod "$1" -o 'jsonpath={.spec.nodeName}'; }
 
+# --- obstacles ---
+
+free_mebibytes() { # NODE
+    kubectl get "node/$1" -o json | jq --slurpfile pods <(kubectl get pods -A --field-selector "spec.nodeName=$1,status.phase=Running" -o json) '
+        def mebibytes: capture("(?<count>[0-9]+)(?<unit>.*)") | (.count | tonumber) * {Ki: (1 / 1024), Mi: 1, Gi: 1024}[.unit];
+        [(.status.allocatable.memory | mebibytes), -($pods[].items[].spec.containers[].resources.requests.memory // empty | mebibytes)] |
+        add | floor'
+}
+
+# Leaves room for jobs, but not for a mount. The scheduler prefers a pod without a class to the ballast as its victim.
+fill_nodes() {
+    local name
+    kubectl create priorityclass ballast --value 1000 --preemption-policy Never >/dev/null
+    for name in "${NODES[@]}"; do
+        kubectl apply -f - >/dev/null <<END
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: ballast-$name, labels: &labels {ballast: $name}}
+spec:
+  selector: {matchLabels: *labels}
+  template:
+    metadata: {labels: *labels}
+    spec:
+      priorityClassName: ballast
+      nodeSelector: {kubernetes.io/hostname: $name}
+      terminationGracePeriodSeconds: 1
+      containers: [{name: sleep, image: "debian:bookworm-slim", resources: {requests: {memory: $(($(free_mebibytes "$name") - 100))Mi}}}]
+END
+    done
+    settles
+    kubectl delete events -A --field-selector reason=Preempted >/dev/null
+}
+empty_nodes() { kubectl delete deployment -l ballast --cascade=foreground && kubectl delete priorityclass ballast; } >/dev/null
+
+# Prints the names of the evicted pods, up to their first hyphen.
+evicted() { kubectl get events -A --field-selector reason=Preempted -o json | jq -r '[.items[].involvedObject.name | sub("-.*"; "")] | unique[]'; }
+
+# No pod of this job can be scheduled until release_job.
+hold_job() {
+    kubectl apply -f - >/dev/null <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: obstacle}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers: [{name: sleep, image: "debian:bookworm-slim"}]
+  affinity:
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - {topologyKey: kubernetes.io/os, namespaces: [$NAMESPACE], labelSelector: {matchLabels: {app.kubernetes.io/name: pactfs-$1}}}
+END
+    kubectl wait --for condition=PodScheduled pod/obstacle >/dev/null
+}
+release_job() { kubectl delete pod obstacle >/dev/null; }
+pod_of_job() { k get pod -l "app.kubernetes.io/name=pactfs-$1" -o 'jsonpath={.items[0].metadata.name}'; }
+
+# The scheduler would look at the pod again only after five minutes.
+schedule_job() {
+    k create -f - <<<"apiVersion: v1
+kind: Binding
+metadata: {name: $(pod_of_job "$1")}
+target: {kind: Node, name: node1}"
+}
+
+# The job has ended, or its pod cannot start because Helm has deleted the account.
+job_has_tried() {
+    k get events --field-selector "involvedObject.name=$(pod_of_job "$1")" | grep 'serviceaccounts .* not found' && return
+    k get job "pactfs-$1" -o 'jsonpath={.status.conditions[*].type}' | grep -E 'Complete|Failed'
+}
+
 # --- the steps ---
 
 prepare_cluster() {
-    local earlier=${PACT_EARLIER_BIN:-$WORK/earlier}
-    [[ ${PACT_EARLIER_BIN:-} ]] || install -Ds -t "$earlier" "$PACT_BIN"/pact{d,fs,ctl}
+    local earlier
+    earlier=${PACT_EARLIER_BIN:-$("$SOURCES/tests/released/build" "$RELEASE")} || skip "release 1.5.0 cannot be built"
+    debian_tar busybox bookworm --variant=extract --include=busybox-static
     start_cluster 3
     load_programs local "$earlier"
     load_programs next "$PACT_BIN"
+    ln -sr "$CACHE/busybox.tar" "$SHARE"
+    load_image busybox:musl '{}' busybox.tar || fail "BusyBox's image cannot be loaded"
     example kubernetes.md 'repository:' >"$SHARE/pactfs.yaml"
     cp "$SOURCES"/tests/mount/containers/kubernetes_clients.* "$SHARE"
     openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pactfs-zookeeper.pactfs -keyout "$SHARE/tls.key" -out "$SHARE/tls.crt" 2>/dev/null
@@ -72,10 +147,14 @@ prepare_cluster() {
 }
 
 install_chart() {
-    check "the chart is installed" page 'install pactfs' || finish
+    rm -r "${SHARE:?}/$CHART"
+    git -C "$SOURCES" archive "$RELEASE" "$CHART" | tar -x -C "$SHARE"
+    check "the chart of 1.5.0 is installed" page 'install pactfs' || finish
     FIRST_KEYS=$(keys)
     check "no replica has restarted" test "$(restarts pactd)" == '0 0 0'
     check "TLS is switched on" page zookeeper-tls
+    rm -r "${SHARE:?}/$CHART"
+    cp -r "$SOURCES/$CHART" "$SHARE/$CHART"
     kubectl label namespace web pod-security.kubernetes.io/enforce=restricted >/dev/null
     check "the example's restricted pods start" page 'rollout status' || finish
     check "one of them leads" await leading_worker
@@ -115,12 +194,23 @@ runs_programs_of() { # TAG
 upgrade_programs() {
     local began longest leader
     leader=$(leading_worker)
-    check "the image is upgraded" page image.tag=next
+    fill_nodes
+    check "the chart and the image are upgraded on full nodes" page image.tag=next
     nobody_notices "the upgrade"
+    check "only the ballast has made room" test "$(evicted)" == ballast
+    empty_nodes
     check "the new program serves each mount" runs_programs_of next
     check "the upgrade is rolled back" helm -n pactfs rollback pactfs --wait
     nobody_notices "the rollback"
     check "the old program serves each mount" runs_programs_of local
+
+    fill_nodes
+    check "the upgrade is repeated with the values of 1.5.0" upgrade --set image.tag=next --wait
+    nobody_notices "the second upgrade"
+    check "replicas and mounts restart together" upgrade --set 'replica.podAnnotations.round=two,mount.podAnnotations.round=two' --wait
+    nobody_notices "the third upgrade"
+    check "again only the ballast has made room" test "$(evicted)" == ballast
+    empty_nodes
 
     began=$(date -u +%FT%TZ)
     check "only the mounts' values change" upgrade --set 'mount.options={memory=48M},metrics.textfileDirectory=/var/lib/metrics' --wait
@@ -136,6 +226,64 @@ upgrade_programs() {
     check "the failed upgrade is rolled back" helm -n pactfs rollback pactfs --wait
     nobody_notices "the failed upgrade"
     check "the example's leader has stayed" test "$(leading_worker) $(NAMESPACE=web restarts worker)" == "$leader 0 0"
+}
+
+correct_upgrades() {
+    local job good
+    good=$(revision)
+    check "an upgrade to one replica fails without its image" not upgrade --set replicas=1,image.tag=late --timeout 15s
+    load_programs late "$PACT_BIN"
+    check "its job runs when the image has come" await job_has_tried keys
+    check "no job for the members has been created" not k get job pactfs-members
+
+    hold_job members
+    check "an upgrade to one replica fails while its job waits" prints pactfs-members upgrade --set replicas=1 --timeout 30s
+    release_job
+    check "the job gets a node afterwards" schedule_job members
+    check "the job tries to run" await job_has_tried members
+    check "all three members have stayed" has_members 3 1
+    check "the corrected upgrade succeeds" upgrade --set replicas=3 --wait
+
+    for job in keys members setup; do
+        hold_job "$job"
+        check "a rollback fails at the job $job" prints "pactfs-$job" helm -n pactfs rollback pactfs "$good" --timeout 30s
+        release_job
+        check "that rollback can be repeated" helm -n pactfs rollback pactfs "$good" --wait
+    done
+
+    k get secret pactfs-keys -o yaml >"$WORK/keys.yaml"
+    k delete secret pactfs-keys >/dev/null
+    check "an upgrade fails without the Secret" not upgrade
+    check "the job says so" prints 'pactfs-keys is missing' k logs job/pactfs-keys
+    check "no keys have been made" not keys
+    k create -f - <"$WORK/keys.yaml" >/dev/null
+
+    check "an upgrade with a misspelt option fails" not upgrade --set replica.options.silence=lang --wait --timeout 40s
+    check "the corrected option is accepted" upgrade --set replica.options.silence=1000 --wait
+    nobody_notices "the failed commands"
+}
+
+# The release is that of an application, which has the chart as a dependency.
+correct_installation() {
+    local NAMESPACE=shop
+    local install=(helm -n shop upgrade --install pactfs shop --wait --set 'pactfs.image.tag=next,pactfs.teams.web.namespace=shop')
+    mkdir -p "$SHARE"/shop/{charts,templates}
+    cp -r "$SOURCES/$CHART" "$SHARE/shop/charts"
+    cp "$SOURCES/examples/helm/worker.yaml" "$SHARE/shop/templates"
+    printf '%s\n' 'apiVersion: v2' 'name: shop' 'version: 1.0.0' >"$SHARE/shop/Chart.yaml"
+    kubectl create namespace shop >/dev/null
+
+    check "an installation with a wrong tag fails" not "${install[@]}" --set pactfs.image.tag=wrong --timeout 15s
+    check "an installation with a wrong class of storage fails" not "${install[@]}" --set pactfs.replica.storageClass=wrong --timeout 30s
+    check "an installation with more replicas than nodes fails" \
+        not "${install[@]}" --set pactfs.replicas=5,pactfs.replica.spread=required --timeout 45s
+    check "three of its replicas run" await has_running 3
+    check "an installation fails whose mounts never start" not "${install[@]}" --set 'pactfs.mount.options={wrong}' --timeout 45s
+    check "its cluster is marked as founded" await prints yes k get configmap pactfs-pactd -o 'jsonpath={.data.FOUNDED}'
+    check "the corrected installation starts the application" "${install[@]}"
+    check "no job of a failed command is left" settles
+    check "the release is uninstalled" helm -n shop uninstall pactfs --cascade foreground --wait
+    kubectl delete namespace shop >/dev/null
 }
 
 scale() {
@@ -165,21 +313,34 @@ scale() {
     check "the first three pods have stayed" test "$(pod_ids pactfs-pactd-{1,2,3})" == "$pods"
 }
 
-# The second release is rendered without access to the cluster, and applied twice.
+render_staging() { # TAG
+    helm -n staging template pactfs "$CHART" -f pactfs.yaml \
+        --set "image.tag=$1,replicas=1,teams.web.namespace=staging,mount.nodeSelector.staging=here" >"$SHARE/staging.yaml"
+}
+
+# The second release is rendered without access to the cluster, and applied twice. Its mounts begin on one node.
 second_release() {
     local NAMESPACE=staging keys
     kubectl create namespace staging >/dev/null
-    helm -n staging template pactfs "$CHART" -f pactfs.yaml --set replicas=1,teams.web.namespace=staging >"$SHARE/staging.yaml"
+    kubectl label node node1 staging=here >/dev/null
+    render_staging local
     check "a second release with the same name shares no object" kubectl create --save-config -f staging.yaml
     check "its jobs succeed" k wait --for condition=Complete --timeout 5m job --all
     check "the second release has a tree of its own" await tree_on node1 test -d teams/web -a ! -e teams/web/load
     keys=$(keys)
     check "the second release has keys of its own" test "$keys" != "$FIRST_KEYS"
-    k delete job --all >/dev/null
-    kubectl apply -f staging.yaml >/dev/null
-    check "the jobs succeed a second time" k wait --for condition=Complete --timeout 5m job --all
+    render_staging next
+    check "another image is applied" kubectl apply -f staging.yaml
+    check "the new jobs succeed" k wait --for condition=Complete --timeout 5m job --all
     check "the keys stay" test "$(keys)" == "$keys"
+    check "the pods get that image" settles
+
+    fill_nodes
+    kubectl label node node2 staging=here >/dev/null
+    check "a full node gets its first mount" await tree_on node2 test -d teams/web
+    check "only the ballast has made room for that mount" test "$(evicted)" == ballast
     check "the second release is deleted" kubectl delete -f staging.yaml
+    empty_nodes
     NAMESPACE=pactfs nobody_notices "the second release"
 }
 
@@ -214,19 +375,22 @@ lose_one_node() {
 
 lose_one_mount() {
     local before victim
+    example kubernetes.md copy-stat >"$SHARE/probe.yaml"
+    check "the example gets the probe with BusyBox" web patch deployment worker --patch-file probe.yaml
+    settles
     await leading_worker && victim=$(node_of "$(leading_worker)")
     before=$(NAMESPACE=web restarts worker)
     check "the mount of the example's leader is killed" kill_mount "$victim"
     check "the probe's command fails on the dead volume" \
-        prints 'not connected' web exec "$(pod_on web client "$victim")" -c zookeeper -- stat --file-system /pact
+        prints 'not connected' web exec "$(pod_on web client "$victim")" -c zookeeper -- stat -f /pact
     NAMESPACE=web check "the leader's container restarts" await has_restarted worker "$before"
     settles
     check "one pod leads" await leading_worker
     check "the node's volume works again" await in_client "$victim" 'touch /pact/after-kill'
 }
 
-all_wait_for_data() {
-    [[ $(k logs -l app.kubernetes.io/name=pactd -c await-data --tail 1 | grep -c pactfs-restore) == 3 ]]
+wait_for_data() { # COUNT
+    [[ $(k logs -l app.kubernetes.io/name=pactd -c await-data --tail -1 | grep -c 'has no data') == "$1" ]]
 }
 
 restore_backup() {
@@ -241,22 +405,37 @@ END
     check "backups are scheduled" page backup.schedule
     check "a backup is taken" k wait --for condition=Complete --timeout 5m job/first-backup
     k patch cronjob pactfs-backup -p '{"spec": {"suspend": true}}' >/dev/null
-    pactctl create /after-backup x >/dev/null
+    pactctl create /after-backup kept >/dev/null
     web delete -f kubernetes_clients.yaml --ignore-not-found >/dev/null
+    await k exec pactfs-pactd-1 -c pactd -- pactctl get /after-backup
+    k delete {pvc/data-,pod/}pactfs-pactd-{2,3} >/dev/null
+    check "two replicas without volumes wait" await wait_for_data 2
+    check "the survivor's data is saved" page 'backup --stale'
+    check "the file is copied into the claim" page backups.yaml
     check "all volumes are deleted" page 'delete pvc,pod'
-    check "the replicas wait, and start no empty cluster" await all_wait_for_data
-    check "the probe's command passes in the outage" tree_on node1 stat --file-system teams/web
-    check "the backup is restored" page restore=latest
-    check "the pods settle after the restore" settles
-    web apply -f kubernetes_clients.yaml >/dev/null
-    check "the team has all $written files of one client" await has_files node2 node1 "$written"
-    check "a later write is gone" prints 'no such' pactctl get /after-backup
-    check "one of the example's pods leads again" await leading_worker
+    check "the replicas wait, and start no empty cluster" await wait_for_data 3
+    check "the probe's command passes in the outage" tree_on node1 stat -f teams/web
+    check "the survivor's backup is restored" prints 'Restoring /backups/survivor.backup' page restore=latest
 
     pactctl create /after-restore kept >/dev/null
     check "an upgrade keeps the value restore" upgrade --wait --wait-for-jobs
     lose_volume
     check "the value has undone nothing" prints kept k exec pactfs-pactd-3 -c pactd -- pactctl get /after-restore
+
+    check "the mounts are replaced, and the value is removed" page 'restore= '
+    check "the pods settle after the restore" settles
+    web apply -f kubernetes_clients.yaml >/dev/null
+    check "the team has all $written files of one client" await has_files node2 node1 "$written"
+    check "a write after the scheduled backup is there" prints kept pactctl get /after-backup
+    check "one of the example's pods leads again" await leading_worker
+}
+
+replace_claim() {
+    web delete -f kubernetes_clients.yaml -f examples/helm/worker.yaml --ignore-not-found >/dev/null
+    check "the team's claim is deleted" web delete pvc pactfs-web
+    check "the claim is replaced" page 'get pv'
+    check "the example starts with the new claim" page 'rollout status'
+    check "the team's files have stayed" web exec deployment/worker -- test -e /pact/held-by-node1
 }
 
 reinstall() {
@@ -267,7 +446,7 @@ reinstall() {
     check "nothing can be locked in the mount's place" prints Read-only tree_on node1 flock lock true
     kubectl label --overwrite namespace pactfs pod-security.kubernetes.io/enforce=restricted &>/dev/null
     check "without mounts, the chart is installed in a restricted namespace" \
-        helm -n pactfs install pactfs "$CHART" -f pactfs.yaml --set mount.enabled=false --wait
+        helm -n pactfs install pactfs "$CHART" -f pactfs.yaml --set image.tag=next,mount.enabled=false --wait
     check "the data has stayed" prints kept pactctl get /before-uninstall
     check "the keys have never changed" test "$(keys)" == "$FIRST_KEYS"
 }
@@ -277,12 +456,12 @@ restore_anew() {
     check "the chart is uninstalled again" helm -n pactfs uninstall pactfs
     k delete secret/pactfs-keys pvc/data-pactfs-pactd-{1,2,3} >/dev/null
     check "a new installation with new keys starts from the backup" \
-        helm -n pactfs install pactfs "$CHART" -f pactfs.yaml --set mount.enabled=false,backup.claim=backups,restore=latest --wait
+        helm -n pactfs install pactfs "$CHART" -f pactfs.yaml --set image.tag=next,mount.enabled=false,backup.claim=backups,restore=latest --wait
     check "the team's files are there" prints held-by-node1 pactctl ls /teams/web
 }
 
-: "${STEPS:=use_volume upgrade_programs scale second_release lose_one_volume lose_one_node lose_one_mount restore_backup reinstall
-    restore_anew}"
+: "${STEPS:=use_volume upgrade_programs correct_upgrades correct_installation scale second_release lose_one_volume lose_one_node
+    lose_one_mount restore_backup replace_claim reinstall restore_anew}"
 for step in prepare_cluster install_chart $STEPS; do
     echo "# $step begins after $SECONDS s"
     $step

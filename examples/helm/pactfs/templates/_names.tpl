@@ -50,7 +50,23 @@ pactfs{{ if not .Values.plainManifests }}.{{ .Release.Namespace }}.{{ .Release.N
 {{ if .Values.zookeeper.tls.secret }}zookeeper-tls: 2281{{ end }}
 {{- end }}
 
+{{/* The class of the replicas and the mounts. Without mounts, the chart creates no class, because a class has no namespace. */}}
+{{- define "pactfs.priorityClass" -}}
+{{ .Values.replica.priorityClassName | default (ternary (include "pactfs.globalName" .) "" .Values.mount.enabled) }}
+{{- end }}
+
+{{/* A class's name can be too long for a label. */}}
+{{- define "pactfs.priorityHash" -}}
+{{ include "pactfs.priorityClass" . | sha256sum | trunc 8 }}
+{{- end }}
+
+{{/* The service account that scripts/admit-mounts creates, or nothing. */}}
+{{- define "pactfs.mountAccount" -}}
+{{ if and .Values.mount.enabled (not .Values.plainManifests) }}{{ .Release.Name }}-mount-{{ include "pactfs.priorityHash" . }}{{ end }}
+{{- end }}
+
 {{/* A hash of the values whose change restarts the replicas. */}}
 {{- define "pactfs.settings" -}}
-{{ list .Chart.Version (pick .Values "image" "existingKeys" "replica") (omit .Values.zookeeper "clients") | toJson | sha256sum }}
+{{ list .Chart.Version (include "pactfs.image" .) (include "pactfs.restrictedPod" .) (include "pactfs.priorityClass" .)
+  (pick .Values "existingKeys" "replica") (omit .Values.zookeeper "clients" "service") | toJson | sha256sum }}
 {{- end }}

@@ -3,11 +3,20 @@
 {{ if kindIs "float64" . }}{{ int64 . | quote }}{{ else }}{{ quote . }}{{ end }}
 {{- end }}
 
+{{/* global.imageRegistry takes the place of the repository's own registry. As for Docker, that is a first part like a host's name. */}}
+{{- define "pactfs.repository" -}}
+{{- with (.Values.global | default dict).imageRegistry -}}
+{{ trimSuffix "/" . }}/{{ regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $.Values.image.repository "" }}
+{{- else -}}
+{{ .Values.image.repository }}
+{{- end }}
+{{- end }}
+
 {{- define "pactfs.image" -}}
 {{- if .Values.plainManifests -}}
 image: pactfs
 {{- else -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ printf "%s:%s" (include "pactfs.repository" .) (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- end }}
 {{- end }}
@@ -22,14 +31,40 @@ command:
   - {{ last . }}
 {{- end }}
 
-{{/* Takes the context, and the values of `replica` or `mount`. */}}
+{{/* Takes the context, a component, and further labels and annotations. The chart's selectors depend on its own labels. */}}
+{{- define "pactfs.metadata" -}}
+{{- $own := include "pactfs.labels" (slice . 0 2) | fromYaml -}}
+labels: {{- merge $own (index . 2 | default dict) | toYaml | nindent 2 }}
+{{- with index . 3 }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/*
+Takes the chart's fields and the user's, of which a null removes a field. The chart's fields are not in values.yaml, because
+--reuse-values hides new defaults.
+*/}}
+{{- define "pactfs.override" -}}
+{{- $fields := first . }}
+{{- range $name, $value := last . }}
+{{- $_ := set $fields $name $value }}
+{{- if kindIs "invalid" $value }}
+{{- $_ := unset $fields $name }}
+{{- end }}
+{{- end }}
+{{- toYaml $fields }}
+{{- end }}
+
+{{/* Takes the context, and a dictionary with `nodeSelector` and `tolerations`. */}}
 {{- define "pactfs.pod" -}}
+{{- $values := (first .).Values }}
+{{- $secrets := list }}
+{{- range concat (($values.global | default dict).imagePullSecrets | default list) $values.image.pullSecrets }}
+{{- $secrets = append $secrets (ternary . (dict "name" .) (kindIs "map" .)) }}
+{{- end -}}
 enableServiceLinks: false
-{{- with (first .).Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
+{{- with uniq $secrets }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- range $field, $value := pick (last .) "nodeSelector" "tolerations" }}
 {{- if $value }}
@@ -39,22 +74,16 @@ imagePullSecrets:
 {{- end }}
 
 {{- define "pactfs.restrictedPod" -}}
+{{- $context := dict "runAsNonRoot" true "runAsUser" 718 "runAsGroup" 718 "fsGroup" 718 "fsGroupChangePolicy" "OnRootMismatch"
+  "seccompProfile" (dict "type" "RuntimeDefault") -}}
 {{ include "pactfs.pod" (list . .Values.replica) }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 718
-  runAsGroup: 718
-  fsGroup: 718
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+securityContext: {{- include "pactfs.override" (list $context .Values.replica.podSecurityContext) | nindent 2 }}
 {{- end }}
 
 {{- define "pactfs.restrictedContainer" -}}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
 {{ include "pactfs.image" . }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
+securityContext: {{- include "pactfs.override" (list $context .Values.replica.securityContext) | nindent 2 }}
 {{- end }}
 
 {{- define "pactfs.smallResources" -}}
@@ -73,27 +102,30 @@ resources:
 
 {{/*
 The pod of a job. It takes a dictionary:
-  top             the context
-  name            the job's component
-  script          a file of scripts/; without one, `args` is the whole command
-  args, env       a list, and a dictionary
-  callsApi        The pod has the service account of its name.
-  usesBackups     The pod has backup.claim at /backups, and memory for the tree.
-  keyless         The pod runs before the keys exist.
-  readsConfigMap  The pod has the variables of the installed replicas, if there are any.
+  top              the context
+  name             the job's component
+  script           a file of scripts/; without one, `args` is the whole command
+  helpers          further files of scripts/, each in a variable such as CHECK_PERMIT
+  args, env        a list, and a dictionary
+  rules            what the job may do with call-api: lists of a group, a resource, verbs, and any names
+  usesBackups      The pod has backup.claim at /backups, and memory for the tree.
+  precedesRelease  The pod has the key and the variables of the installed replicas, but starts without them too.
 */}}
 {{- define "pactfs.jobPod" -}}
-{{- $top := .top -}}
-metadata:
-  labels: {{ include "pactfs.labels" (list $top (printf "pactfs-%s" .name)) }}
+{{- $top := .top }}
+{{- $jobs := $top.Values.jobs | default dict -}}
+metadata: {{- include "pactfs.metadata" (list $top (printf "pactfs-%s" .name) $jobs.podLabels $jobs.podAnnotations) | nindent 2 }}
 spec:
   restartPolicy: Never
-  {{- if .callsApi }}
+  {{- if .rules }}
   serviceAccountName: {{ $top.Release.Name }}-{{ .name }}
   {{- else }}
   automountServiceAccountToken: false
   {{- end }}
   {{- include "pactfs.restrictedPod" $top | nindent 2 }}
+  {{- with ($top.Values.replica.affinity | default dict).nodeAffinity }}
+  affinity: { nodeAffinity: {{ toJson . }} }
+  {{- end }}
   containers:
     - name: {{ .name }}
       {{- include "pactfs.restrictedContainer" $top | nindent 6 }}
@@ -108,7 +140,7 @@ spec:
       {{- end }}
       workingDir: /var/lib/pactfs
       terminationMessagePolicy: FallbackToLogsOnError
-      {{- if .readsConfigMap }}
+      {{- if .precedesRelease }}
       envFrom: [{ configMapRef: { name: {{ include "pactfs.pactd" $top }}, optional: true } }]
       {{- end }}
       env:
@@ -117,9 +149,9 @@ spec:
         {{- range $name, $value := .env }}
         - { name: {{ $name }}, value: {{ quote $value }} }
         {{- end }}
-        {{- if .callsApi }}
-        - name: CALL_API
-          value: | {{- $top.Files.Get "scripts/call-api" | trim | nindent 12 }}
+        {{- range concat (.helpers | default list) (ternary (list "call-api") list (not (empty .rules))) }}
+        - name: {{ upper . | replace "-" "_" }}
+          value: | {{- $top.Files.Get (printf "scripts/%s" .) | trim | nindent 12 }}
         {{- end }}
       {{- if .usesBackups }}
       resources: {{- toYaml $top.Values.replica.resources | nindent 8 }}
@@ -128,9 +160,7 @@ spec:
       {{- end }}
       volumeMounts:
         - { name: scratch, mountPath: /var/lib/pactfs }
-        {{- if not .keyless }}
         - { name: key, mountPath: /etc/pactfs, readOnly: true }
-        {{- end }}
         {{- if .usesBackups }}
         - { name: backups, mountPath: /backups }
         {{- end }}
@@ -143,7 +173,8 @@ spec:
     {{- else }}
     - { name: scratch, emptyDir: { medium: Memory } } # Keys and tokens stay off the node's disk.
     {{- end }}
-    {{- if not .keyless }}
     {{- include "pactfs.replicaKeyVolume" $top | nindent 4 }}
+    {{- if .precedesRelease }}
+        optional: true
     {{- end }}
 {{- end }}

@@ -2,8 +2,9 @@
 {{- $labels := include "pactfs.labels" (list . "pactfs") }}
 {{- $globalName := include "pactfs.globalName" . }}
 {{- $hostPath := include "pactfs.hostPath" . }}
+{{- $nodes := merge (dict "kubernetes.io/os" "linux") (.Values.mount.nodeSelector | default dict) }}
 {{- $options := concat (list "takeover" "ready=/run/ready" "bg" "key=/etc/pactfs/mount.key" "lost=SIGKILL") .Values.mount.options }}
-# Mounts the tree at {{ $hostPath }}/pact on every node.
+# Mounts the tree at {{ $hostPath }}/pact on every Linux node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -15,12 +16,14 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    metadata: {{- include "pactfs.metadata" (list . "pactfs" .Values.mount.podLabels .Values.mount.podAnnotations) | nindent 6 }}
     spec:
       automountServiceAccountToken: false
-      {{- include "pactfs.pod" (list . .Values.mount) | nindent 6 }}
-      priorityClassName: {{ $globalName }}
+      {{- with include "pactfs.mountAccount" . }}
+      serviceAccountName: {{ . }} # The job `admit` creates this account.
+      {{- end }}
+      {{- include "pactfs.pod" (list . (dict "nodeSelector" $nodes "tolerations" .Values.mount.tolerations)) | nindent 6 }}
+      priorityClassName: {{ include "pactfs.priorityClass" . | quote }}
       hostPID: true # The mount identifies the processes of other pods.
       hostNetwork: true # Sessions and locks show the node's name.
       dnsPolicy: ClusterFirstWithHostNet

@@ -1,5 +1,5 @@
-{{- if .Values.mount.enabled }}
-# When a node runs short of memory, the pods that use the mount are evicted before the mount.
+{{- if and .Values.mount.enabled (not .Values.replica.priorityClassName) }}
+# On a full node, other pods make room for a mount or a replica. Both have this class, so that neither evicts the other.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:

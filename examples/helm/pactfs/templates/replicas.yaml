@@ -2,6 +2,17 @@
 {{- $labels := include "pactfs.labels" (list . "pactd") }}
 {{- $replica := .Values.replica }}
 {{- $tls := .Values.zookeeper.tls }}
+{{- $priorityClass := include "pactfs.priorityClass" . }}
+{{- $podLabels := deepCopy ($replica.podLabels | default dict) }}
+{{- if and $priorityClass (not .Values.plainManifests) }}
+{{- $_ := set $podLabels "pactfs/priority" (include "pactfs.priorityHash" .) }}
+{{- end }}
+{{- $selector := dict "matchLabels" (fromYaml $labels) }}
+{{- $term := dict "topologyKey" $replica.topologyKey "labelSelector" $selector }}
+{{- $apart := ternary
+  (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term))
+  (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)))
+  (eq $replica.spread "required") }}
 # These variables are not in the StatefulSet, so that their change restarts no replica.
 apiVersion: v1
 kind: ConfigMap
@@ -12,6 +23,9 @@ data:
   PACTD_ENSEMBLE: {{ include "pactfs.members" . }}
   {{- if not .Values.plainManifests }}
   INSTALLED_SETTINGS: {{ include "pactfs.settings" . | quote }}
+  {{- end }}
+  {{- with include "pactfs.mountAccount" . }}
+  INSTALLED_MOUNT_ACCOUNT: {{ . }}
   {{- end }}
   {{- with .Values.restore }}
   RESTORE: {{ quote . }}
@@ -32,26 +46,20 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    metadata: {{- include "pactfs.metadata" (list . "pactd" $podLabels $replica.podAnnotations) | nindent 6 }}
     spec:
       automountServiceAccountToken: false
       {{- include "pactfs.restrictedPod" . | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq $replica.spread "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ quote $replica.topologyKey }}
-              labelSelector:
-                matchLabels: {{ $labels }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: {{ quote $replica.topologyKey }}
-                labelSelector:
-                  matchLabels: {{ $labels }}
-          {{- end }}
+      {{- with $priorityClass }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      affinity: {{- include "pactfs.override" (list (dict "podAntiAffinity" $apart) $replica.affinity) | nindent 8 }}
+      {{- with $replica.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{- include "pactfs.override" (list (dict "labelSelector" $selector) .) | nindent 10 }}
+        {{- end }}
+      {{- end }}
       {{- if not .Values.plainManifests }}
       initContainers:
         - name: await-data
@@ -80,14 +88,14 @@ spec:
             - { name: PACTD_CONFIG, value: /var/tmp/pactd.conf }
             {{- end }}
             - { name: PACTD_KEY, value: /etc/pactfs/replica.key }
-            - { name: PACTD_LISTEN, value: 0.0.0.0 }
-            - { name: PACTD_HTTP, value: "0.0.0.0:7381" }
+            - { name: PACTD_LISTEN, value: "::" } # This means all addresses, also on a kernel without IPv6.
+            - { name: PACTD_HTTP, value: "[::]:7381" }
             {{- if .Values.zookeeper.plain }}
-            - { name: PACTD_ZOOKEEPER, value: "0.0.0.0:2181" }
+            - { name: PACTD_ZOOKEEPER, value: "[::]:2181" }
             - { name: PACTD_ZOOKEEPER_PLAIN, value: "yes" }
             {{- end }}
             {{- if $tls.secret }}
-            - { name: PACTD_ZOOKEEPER_TLS, value: "0.0.0.0:2281" }
+            - { name: PACTD_ZOOKEEPER_TLS, value: "[::]:2281" }
             - { name: PACTD_ZOOKEEPER_CERT, value: /etc/pactfs-tls/tls.crt }
             - { name: PACTD_ZOOKEEPER_CERT_KEY, value: /etc/pactfs-tls/tls.key }
             {{- if $tls.clientCertificates }}

@@ -1,4 +1,5 @@
 {{- $labels := include "pactfs.labels" (list . "pactd") }}
+{{- $service := .Values.zookeeper.service | default dict }}
 {{- with include "pactfs.zookeeperPorts" . | fromYaml }}
 # ZooKeeper's clients connect to this Service, which leads to a replica that is ready.
 apiVersion: v1
@@ -6,7 +7,13 @@ kind: Service
 metadata:
   name: {{ include "pactfs.prefix" $ }}zookeeper
   namespace: {{ quote $.Release.Namespace }}
+  {{- with $service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- with $service.type }}
+  type: {{ . }}
+  {{- end }}
   selector: {{ $labels }}
   ports:
     {{- range $name, $port := . }}
