@@ -19,6 +19,9 @@
  *
  * bench_mount produce|queue DIR PROCESSES SECONDS plain|txn - see bench_queue; by plain calls, or through .pact/txn.
  *
+ * bench_mount sequence DIR,DIR... PROCESSES SECONDS plain|txn - all make empty sequential entries in one new directory,
+ * by mkdir or through .pact/txn. Each DIR is the same directory in another mount, and the processes take them in turn.
+ *
  * bench_mount event DIR-A DIR-B COUNT - from the call of close() in one mount to the inotify event in another.
  * bench_mount handover DIR-A DIR-B COUNT - from the call of flock(LOCK_UN) in one mount to the lock in another, where a
  * process waits for it. */
@@ -240,6 +243,41 @@ static int take_by_txn(void *context, const char *name)
     return read_file(name) != 0 || commit_line(place) != 0;
 }
 
+/* The entries stay, so each run has its own directory. */
+static void *begin_sequence(const void *directories, unsigned process)
+{
+    char line[PATH_MAX];
+    snprintf(line, sizeof line, "%s/line-%d", bench_server(directories, process), getppid());
+    if (mkdir(line, 0755) != 0 && errno != EEXIST) {
+        perror(line);
+        return NULL;
+    }
+    return begin_queue(line, process);
+}
+
+static int step_sequence_plainly(void *context)
+{
+    (void)context;
+    return mkdir("job-{seq}", 0755);
+}
+
+static int step_sequence_by_txn(void *context)
+{
+    struct place *place = context;
+    snprintf(place->made, sizeof place->made, "create -s job-\n");
+    return commit_line(place);
+}
+
+static int measure_sequence(const char *directories, unsigned processes, double seconds, const char *way)
+{
+    static const struct bench_step ways[] = {
+        {"plain", step_sequence_plainly}, {"txn", step_sequence_by_txn}, {NULL, NULL}};
+    const struct bench_work work = {begin_sequence, bench_step(ways, way), free, directories};
+    if (work.step == NULL)
+        bench_fail("bench_mount: '%s' is neither plain nor txn", way);
+    return bench_run(&work, processes, seconds);
+}
+
 /* The watcher: it reads events as they come, and says when. */
 struct watcher {
     int watch;
@@ -401,6 +439,8 @@ int main(int argc, char **argv)
     if (argc == 6 && bench_is_queue(argv[1]))
         return bench_queue(argv[1], &(struct bench_work){.begin = begin_queue, .end = free, .arg = argv[2]},
                            strcmp(argv[5], "txn") == 0 ? &txn : &plain, (unsigned)atoi(argv[3]), atof(argv[4]));
+    if (argc == 6 && strcmp(argv[1], "sequence") == 0)
+        return measure_sequence(argv[2], (unsigned)atoi(argv[3]), atof(argv[4]), argv[5]);
     if (argc == 4 && strcmp(argv[1], "sights") == 0)
         return make_sights(argv[2], atoi(argv[3]));
     if (argc == 6 && strcmp(argv[1], "look") == 0)
@@ -415,6 +455,7 @@ int main(int argc, char **argv)
                    "       bench_mount write|create|mkdir DIR PROCESSES SECONDS siblings\n"
                    "       bench_mount OPERATION|look DIR-A DIR-B COUNT turns\n"
                    "       bench_mount produce|queue DIR PROCESSES SECONDS plain|txn\n"
+                   "       bench_mount sequence DIR,DIR... PROCESSES SECONDS plain|txn\n"
                    "       bench_mount sights DIR COUNT\n"
                    "       bench_mount event|handover DIR-A DIR-B COUNT");
     if (strcmp(argv[1], "event") == 0)

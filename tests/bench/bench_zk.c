@@ -6,6 +6,7 @@
  *   create|empty SERVERS PROCESSES SECONDS     create and delete, with a value or without
  *   lock SERVERS PROCESSES SECONDS             lock and unlock, by ZooKeeper's recipe
  *   produce|queue SERVERS PROCESSES SECONDS    see bench_queue: a sequential create; a get and a delete
+ *   sequence SERVERS PROCESSES SECONDS         sequential creates without a value, below one new znode
  *   handover SERVERS COUNT                     from the call of unlock in one client to the lock in another
  *   pipe SERVERS OUTSTANDING SECONDS           sets by one client, that many outstanding
  *   ceiling SERVERS OUTSTANDING SECONDS        as pipe, but exists, which no server logs: the client's limit
@@ -141,6 +142,23 @@ static int step_create(void *context)
 static int step_empty(void *context)
 {
     return create_and_delete(context, 0);
+}
+
+/* The entries stay, so each run has its own parent. */
+static void *begin_sequence(const void *servers, unsigned process)
+{
+    struct place *place = begin(servers, process);
+    char line[24];
+    snprintf(line, sizeof line, "/line-%d", getppid());
+    make(place->zk, line);
+    snprintf(place->made, sizeof place->made, "%s/job-", line);
+    return place;
+}
+
+static int step_sequence(void *context)
+{
+    struct place *place = context;
+    return zoo_create(place->zk, place->made, NULL, -1, &ZOO_OPEN_ACL_UNSAFE, ZOO_PERSISTENT_SEQUENTIAL, NULL, 0);
 }
 
 static int put_item(void *context, char name[BENCH_NAME_BYTES])
@@ -425,6 +443,9 @@ int main(int argc, char **argv)
     if (bench_is_queue(name) && argc == 5)
         return bench_queue(name, &work, &(struct bench_queue){put_item, take_item}, (unsigned)atoi(argv[3]),
                            atof(argv[4]));
+    if (strcmp(name, "sequence") == 0 && argc == 5)
+        return bench_run(&(struct bench_work){begin_sequence, step_sequence, end, servers}, (unsigned)atoi(argv[3]),
+                         atof(argv[4]));
     if (strcmp(name, "handover") == 0 && argc == 4)
         return bench_handover(&work, &(struct bench_lock){lock, unlock, has_waiter}, atoi(argv[3]));
     if ((strcmp(name, "pipe") == 0 || strcmp(name, "ceiling") == 0) && argc == 5)
