@@ -210,7 +210,7 @@ static int follow_everything(struct tool *tool, const struct tree_load *load, bo
 }
 
 /* Before STATE_VERSION_SPARING, a replica may not say from which directory a name has come. */
-static int follow_path(struct tool *tool, const struct tree_load *load)
+static int follow_znode(struct tool *tool, const struct tree_load *load)
 {
     bool whole;
     uint32_t version = 0;
@@ -226,7 +226,7 @@ static int follow_path(struct tool *tool, const struct tree_load *load)
 static int follow_tree(struct tool *tool, const struct tree_load *load)
 {
     if (load->path != NULL)
-        return follow_path(tool, load);
+        return follow_znode(tool, load);
     const int code = tool_find(tool);
     return code == EXIT_DONE ? follow_everything(tool, load, true) : code;
 }
