@@ -58,7 +58,8 @@ check "nobody is fenced when they have ended" eventually is "$a" fenced 0
 
 echo "# a new session whose record is slow to be written"
 # The records lie in a mount that can be stopped, which holds the other mount just before it takes changes again.
-start_embedded "$WORK/records"
+stop_reloads # Each new worker writes its record, so the mount of the records must stay.
+PACT_RELOADING='' start_embedded "$WORK/records"
 mount --bind "$WORK/records" /run/pactfs
 start_mount "$WORK/c" -o session_timeout=2s
 mkdir "$WORK/c/{ephemeral}short"

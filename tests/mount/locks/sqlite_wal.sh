@@ -67,7 +67,8 @@ check "six processes on two hosts lose no update" counts b turns 60
 
 wait $refused
 check "a host that gets no turn gets an error" last_line_is idle.said 'locking protocol'
-check "  and its log gives the reason once" test "$(grep -c 'another host uses the write-ahead log of the SQLite database idle,' b.log)" = 1
+reasons=$(grep -c 'another host uses the write-ahead log of the SQLite database idle,' b.log)
+check "  and each worker's log gives the reason once at most" test "$reasons" -ge 1 -a "$reasons" -le $((1 + $(grep -c 'a new worker' b.log)))
 
 check "a writer commits" gives 'done' "$update"
 check "its mount is reloaded" on a "$PACT_BIN/pactfs" --reload "$WORK/a"
