@@ -69,6 +69,7 @@ struct cluster_options {
     bool regions;            /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
     bool combined;           /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */
     enum slow_scene slow;    /* It takes the place of all other faults, and decides the duration. */
+    bool holder_is_cut_off;  /* SLOW_SEQUEL cuts off the replica of the lock's holder, whatever the seed says */
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */

@@ -345,8 +345,9 @@ static void play_sequel(struct scene *scene)
         violated(cluster, "Elected", "no leader has been elected after the stall");
         return;
     }
-    const unsigned fallen = holder < cluster->server_count && chance(cluster, 500) ? holder : leader;
-    const enum blow blow = (enum blow)pick(cluster, BLOWS);
+    const bool is_cut_off = cluster->options.holder_is_cut_off;
+    const unsigned fallen = holder < cluster->server_count && (is_cut_off || chance(cluster, 500)) ? holder : leader;
+    const enum blow blow = is_cut_off ? BLOW_CUT : (enum blow)pick(cluster, BLOWS);
     strike(cluster, fallen, blow, for_ms);
     if (fallen == leader)
         await_failover(scene, fallen, blow);
