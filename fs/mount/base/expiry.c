@@ -19,6 +19,7 @@ struct name {
 
 struct expiry {
     expiry_sender *send;
+    struct mount *mount; /* A thread that is left behind must not use it. */
     struct fuse_session *session;
     uint64_t root;
     bool background;
@@ -60,6 +61,8 @@ static void send_queued(struct expiry *expiry)
     mutex_lock(&expiry->lock);
     expiry->sent = added;
     pthread_cond_broadcast(&expiry->progress);
+    if (!expiry->stopping)
+        writeback_notify(expiry->mount->writeback, &expiry->mount->names_expired);
 }
 
 static void *expire_main(void *arg)
@@ -89,9 +92,10 @@ struct expiry *expiry_new(expiry_sender *send)
     return expiry;
 }
 
-bool expiry_start(struct expiry *expiry, const struct mount *mount)
+bool expiry_start(struct expiry *expiry, struct mount *mount)
 {
     mutex_lock(&expiry->lock);
+    expiry->mount = mount;
     expiry->session = mount->session;
     expiry->root = mount->root;
     expiry->background = mount->background;

@@ -18,7 +18,7 @@ typedef int expiry_sender(struct fuse_session *session, fuse_ino_t parent, const
 
 struct expiry *expiry_new(expiry_sender *send);
 /* Starts the thread, once the mount has its session and its root. Returns false if the thread cannot start. */
-bool expiry_start(struct expiry *expiry, const struct mount *mount);
+bool expiry_start(struct expiry *expiry, struct mount *mount);
 /* A thread that is blocked in the kernel is left behind. */
 void expiry_free(struct expiry *expiry);
 

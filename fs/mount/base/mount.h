@@ -16,6 +16,7 @@
 
 #include "fs/client/client.h"
 #include "fs/mount/base/stale_reads.h"
+#include "fs/mount/base/writeback.h"
 
 struct ghosts;
 
@@ -75,6 +76,11 @@ struct mount {
     bool writes_through;     /* commit=0: each write and truncation is committed before its call returns */
     bool kernel_permissions; /* default_permissions is on (root); else the daemon checks */
     bool init_patched;       /* the reply to INIT has been seen: start.c */
+
+    /* Parked requests wait for these events (park.h). */
+    struct eventcount released;       /* A RELEASE has ended a file's close, or has given up a handle's locks. */
+    struct eventcount ghost_progress; /* The queue of ghost.h has changed, or a ghost has got a directory's lock. */
+    struct eventcount names_expired;  /* A thread of expiry.h has sent names. */
 };
 
 /* The mount a request belongs to. */

@@ -265,12 +265,14 @@ void ghosts_begin(struct ghosts *ghosts)
 void ghosts_note_announced(struct ghosts *ghosts)
 {
     struct ghost_queue_info info = ghost_queue_info(ghosts->queue);
-    if (info.jobs > info.resting || info.differences || ghosts->catching_up || !ghosts->zxid)
-        return;
-    atomic_store(&ghosts->handover->resting, info.rests);
-    atomic_store(&ghosts->handover->announced, ghosts->zxid);
-    if (ghosts->pause == GHOSTS_FINISH)
-        ghosts->pause = GHOSTS_PAUSED;
+    if (info.jobs <= info.resting && !info.differences && !ghosts->catching_up && ghosts->zxid) {
+        atomic_store(&ghosts->handover->resting, info.rests);
+        atomic_store(&ghosts->handover->announced, ghosts->zxid);
+        if (ghosts->pause == GHOSTS_FINISH)
+            ghosts->pause = GHOSTS_PAUSED;
+    }
+    if (!ghosts->stopping) /* A ghost that the kernel has blocked can outlive the mount. */
+        writeback_notify(ghosts->mount->writeback, &ghosts->mount->ghost_progress);
 }
 
 void ghosts_announce(struct ghosts *ghosts, const struct changes *changes)

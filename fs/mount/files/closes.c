@@ -6,7 +6,7 @@
 #include "fs/client/client.h"
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/mount.h"
-#include "fs/mount/files/writeback.h"
+#include "fs/mount/base/writeback.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 

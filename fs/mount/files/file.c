@@ -7,10 +7,10 @@
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/inode_attr.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/buffer/carry.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/losses.h"
-#include "fs/mount/files/writeback.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -418,7 +418,7 @@ void files_set_closing(struct mount *mount, struct file *file, bool closing)
     if (file->closing_ms) {
         DL_DELETE2(files->closing, file, closing_prev, closing_next);
         pthread_cond_broadcast(&files->released);
-        writeback_count_release(mount->writeback);
+        writeback_notify(mount->writeback, &mount->released);
     }
     file->closing_ms = closing ? clock_ms() + UNBORN_WAIT_MS : 0;
     if (closing)

@@ -7,9 +7,9 @@
 #include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/files/route.h"
-#include "fs/mount/files/writeback.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 

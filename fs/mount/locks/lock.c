@@ -12,7 +12,7 @@
 #include <utlist.h>
 
 #include "fs/mount/base/unnamed.h"
-#include "fs/mount/files/writeback.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/locks/lock_internal.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/processes/fence.h"
@@ -154,7 +154,7 @@ void locks_release(struct locks *locks, const struct handle *handle)
     mutex_lock(&locks->mutex);
     held_locks_end(locks, handle);
     locks_leave(locks);
-    writeback_count_release(locks->mount->writeback);
+    writeback_notify(locks->mount->writeback, &locks->mount->released);
 }
 
 /* --- requests of the kernel --- */

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/mount/files/writeback.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/worker/resend.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"

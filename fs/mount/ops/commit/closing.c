@@ -52,7 +52,8 @@ static void look_at_closes(struct alarm *alarm, bool stopping)
 /* The count is read first, so that no RELEASE is missed. */
 void closing_await(struct call *call)
 {
-    const uint64_t releases = writeback_releases(call->mount->writeback);
-    call->alarm = (struct alarm){.due_ms = closing_ms_of(call), .ring = look_at_closes, .releases = releases};
+    const uint64_t releases = call->mount->released.count;
+    call->alarm = (struct alarm){
+        .due_ms = closing_ms_of(call), .ring = look_at_closes, .event = &call->mount->released, .seen = releases};
     writeback_set_alarm(call->mount->writeback, &call->alarm);
 }

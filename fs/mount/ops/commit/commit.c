@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
@@ -11,7 +12,6 @@
 #include "fs/mount/files/closes.h"
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
-#include "fs/mount/files/writeback.h"
 #include "fs/mount/ops/commit/origin_commit.h"
 #include "fs/mount/ops/common/pause.h"
 #include "fs/mount/processes/fence.h"

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
-#include "fs/mount/files/writeback.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/ops/commit/close_report.h"
 #include "fs/mount/ops/commit/commit.h"

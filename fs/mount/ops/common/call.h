@@ -4,8 +4,8 @@
 #define PACT_CALL_H
 
 #include "fs/mount/base/mount.h"
+#include "fs/mount/base/writeback.h"
 #include "fs/mount/files/file.h"
-#include "fs/mount/files/writeback.h"
 #include "fs/mount/processes/owner.h"
 
 struct handle;

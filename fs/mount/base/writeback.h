@@ -21,21 +21,30 @@ void writeback_stop(struct writeback *writeback);
 /* Sets that time (CLOCK_MONOTONIC), in place of any earlier setting. */
 void writeback_schedule(struct writeback *writeback, uint64_t due_ms);
 
-/* Other work that waits for a time. The thread calls its function without a lock. */
+/* Counts the occurrences of an event. A waiter reads the count before it tests its condition, and gives that count to
+ * its alarm. So no occurrence is missed. Begins as {0}. */
+struct eventcount {
+    _Atomic uint64_t count;
+    _Atomic unsigned alarms; /* How many alarms wait for the event. */
+};
+
+/* Other work that waits for a time or an event. The thread calls its function without a lock. Alarms that are due
+ * ring in the order in which they were set. */
 struct alarm {
-    uint64_t due_ms; /* when the commit is due, on CLOCK_MONOTONIC; 0: at once */
+    uint64_t due_ms; /* On CLOCK_MONOTONIC. 0 means at once. */
     /* Called once, and may free the alarm. `stopping` means that the mount is ending before the alarm was due. */
     void (*ring)(struct alarm *alarm, bool stopping);
-    /* Unless this is 0, the alarm is also due once writeback_releases returns another number. */
-    uint64_t releases;
+    struct eventcount *event; /* Unless this is NULL, the alarm is also due once the count differs from `seen`. */
+    uint64_t seen;
+    bool is_expedited;
     struct alarm *prev, *next;
 };
 
 /* Borrows the alarm until it rings. After writeback_stop it rings at once, in the caller's thread. */
 void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm);
-
-/* These count the RELEASE requests that other calls may have waited for. The count is never 0. */
-uint64_t writeback_releases(const struct writeback *writeback);
-void writeback_count_release(struct writeback *writeback);
+/* Makes the alarm due at once, also if it is set later. */
+void writeback_expedite(struct writeback *writeback, struct alarm *alarm);
+/* Counts an occurrence of the event. It takes no lock unless an alarm waits for the event. */
+void writeback_notify(struct writeback *writeback, struct eventcount *event);
 
 #endif

@@ -1,4 +1,4 @@
-#include "fs/mount/files/writeback.h"
+#include "fs/mount/base/writeback.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -16,10 +16,9 @@ struct writeback {
     struct mount *mount;
     struct mutex lock;
     pthread_cond_t changed;
-    uint64_t due_ms;           /* When to call `commit`, or UINT64_MAX. */
-    struct alarm *alarms;      /* Unordered. Each close that waits for a majority has one. */
-    uint64_t sleeps_until_ms;  /* 0 while the thread is awake. */
-    _Atomic uint64_t releases; /* It changes only under the lock. */
+    uint64_t due_ms;          /* When to call `commit`, or UINT64_MAX. */
+    struct alarm *alarms;     /* In the order in which they were set. */
+    uint64_t sleeps_until_ms; /* 0 while the thread is awake. */
     bool started, stopping;
     pthread_t thread;
 };
@@ -29,7 +28,6 @@ struct writeback *writeback_new(void (*commit)(struct mount *mount, bool stoppin
     struct writeback *writeback = mem_new(sizeof *writeback);
     writeback->commit = commit;
     writeback->mount = mount;
-    writeback->releases = 1;
     writeback->due_ms = UINT64_MAX;
     mutex_init(&writeback->lock, RANK_WRITEBACK);
     condition_init(&writeback->changed);
@@ -52,50 +50,57 @@ void writeback_schedule(struct writeback *writeback, uint64_t due_ms)
     mutex_unlock(&writeback->lock);
 }
 
+/* The caller holds the lock. */
+static uint64_t due_ms_of(const struct alarm *alarm)
+{
+    const bool has_occurred = alarm->event && alarm->event->count != alarm->seen;
+    return has_occurred || alarm->is_expedited ? 0 : alarm->due_ms;
+}
+
+/* The alarm is counted before the event's count is read, and writeback_notify does the reverse. So one of them sees the
+ * other. */
 void writeback_set_alarm(struct writeback *writeback, struct alarm *alarm)
 {
     mutex_lock(&writeback->lock);
     const bool stopping = writeback->stopping;
-    if (alarm->releases && alarm->releases != writeback->releases)
-        alarm->due_ms = 0;
+    if (!stopping && alarm->event)
+        alarm->event->alarms++;
     if (!stopping)
         DL_APPEND(writeback->alarms, alarm);
-    if (alarm->due_ms < writeback->sleeps_until_ms)
+    if (due_ms_of(alarm) < writeback->sleeps_until_ms)
         pthread_cond_signal(&writeback->changed);
     mutex_unlock(&writeback->lock);
     if (stopping)
         alarm->ring(alarm, true);
 }
 
-uint64_t writeback_releases(const struct writeback *writeback)
+void writeback_expedite(struct writeback *writeback, struct alarm *alarm)
 {
-    return writeback->releases;
-}
-
-void writeback_count_release(struct writeback *writeback)
-{
-    struct alarm *alarm;
     mutex_lock(&writeback->lock);
-    writeback->releases++;
-    DL_FOREACH(writeback->alarms, alarm)
-    {
-        if (!alarm->releases)
-            continue;
-        alarm->due_ms = 0;
-        pthread_cond_signal(&writeback->changed);
-    }
+    alarm->is_expedited = true;
+    pthread_cond_signal(&writeback->changed);
     mutex_unlock(&writeback->lock);
 }
 
-/* Returns the alarm that is due first, or NULL. The caller holds the lock. */
+void writeback_notify(struct writeback *writeback, struct eventcount *event)
+{
+    event->count++;
+    if (!event->alarms)
+        return;
+    mutex_lock(&writeback->lock);
+    pthread_cond_signal(&writeback->changed);
+    mutex_unlock(&writeback->lock);
+}
+
+/* Returns the oldest alarm that is due, so that a frequent event starves no other alarm. If none is due, it returns the
+ * next one, or NULL. The caller holds the lock. */
 static struct alarm *first_alarm(const struct writeback *writeback)
 {
-    struct alarm *alarm, *first = NULL;
-    DL_FOREACH(writeback->alarms, alarm)
-    {
-        if (!first || alarm->due_ms < first->due_ms)
+    const uint64_t now_ms = clock_ms();
+    struct alarm *first = writeback->alarms;
+    for (struct alarm *alarm = first; alarm && due_ms_of(first) > now_ms; alarm = alarm->next)
+        if (due_ms_of(alarm) < due_ms_of(first))
             first = alarm;
-    }
     return first;
 }
 
@@ -104,6 +109,8 @@ static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
 {
     const bool stopping = writeback->stopping;
     DL_DELETE(writeback->alarms, alarm);
+    if (alarm->event)
+        alarm->event->alarms--;
     mutex_unlock(&writeback->lock);
     alarm->ring(alarm, stopping);
     mutex_lock(&writeback->lock);
@@ -112,7 +119,7 @@ static void serve_alarm(struct writeback *writeback, struct alarm *alarm)
 /* Sleeps until a commit or `alarm` is due, or an earlier one is added. The caller holds the lock. */
 static void wait_due(struct writeback *writeback, const struct alarm *alarm)
 {
-    const uint64_t until_ms = number_min(writeback->due_ms, alarm ? alarm->due_ms : UINT64_MAX);
+    const uint64_t until_ms = number_min(writeback->due_ms, alarm ? due_ms_of(alarm) : UINT64_MAX);
     writeback->sleeps_until_ms = until_ms;
     if (until_ms != UINT64_MAX) {
         struct timespec until = clock_at_ms(until_ms);
@@ -134,7 +141,7 @@ static void *run_writeback(void *arg)
             mutex_unlock(&writeback->lock);
             writeback->commit(writeback->mount, false);
             mutex_lock(&writeback->lock);
-        } else if (alarm && alarm->due_ms <= clock_ms()) {
+        } else if (alarm && due_ms_of(alarm) <= clock_ms()) {
             serve_alarm(writeback, alarm);
         } else {
             wait_due(writeback, alarm);
