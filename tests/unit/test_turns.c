@@ -24,6 +24,11 @@ static int free_turns(void **state)
     return 0;
 }
 
+static bool is_moving(struct turns *turns, uint64_t first_job, uint64_t now_ms)
+{
+    return now_ms < turns_moving_until_ms(turns, SPOOL, first_job, now_ms);
+}
+
 static void only_the_first_request_of_a_change_may_wait(void **state)
 {
     assert_true(turns_admit(*state, WRITER));
@@ -36,23 +41,24 @@ static void only_the_first_request_of_a_change_may_wait(void **state)
 
 static void nobody_waits_twice_for_a_stuck_event(void **state)
 {
-    assert_true(turns_is_moving(*state, SPOOL, JOB, NOW));
-    assert_true(turns_is_moving(*state, SPOOL, JOB, NOW + 1));
-    assert_false(turns_is_moving(*state, SPOOL, JOB, NOW + TURNS_IDLE_MS));
+    assert_true(is_moving(*state, JOB, NOW));
+    assert_true(is_moving(*state, JOB, NOW + 1));
+    assert_false(is_moving(*state, JOB, NOW + TURNS_IDLE_MS));
     turns_note_writer(*state, WRITER, SPOOL, REQUEST);
-    turns_note_reply(*state, REQUEST);
-    assert_false(turns_is_moving(*state, SPOOL, JOB, LATER));
-    assert_true(turns_is_moving(*state, SPOOL, JOB + 1, LATER));
+    turns_note_reply(*state, REQUEST, LATER);
+    assert_false(is_moving(*state, JOB, LATER));
+    assert_true(is_moving(*state, JOB + 1, LATER));
 }
 
 static void the_wait_outlasts_another_writers_commit(void **state)
 {
     turns_note_writer(*state, WRITER, SPOOL, REQUEST);
-    assert_true(turns_is_moving(*state, SPOOL, JOB, NOW));
-    turns_note_reply(*state, REQUEST + 2);
-    assert_true(turns_is_moving(*state, SPOOL, JOB, LATER));
-    turns_note_reply(*state, REQUEST);
-    assert_false(turns_is_moving(*state, SPOOL, JOB, LATER + TURNS_IDLE_MS));
+    assert_true(is_moving(*state, JOB, NOW));
+    turns_note_reply(*state, REQUEST + 2, NOW);
+    assert_true(is_moving(*state, JOB, LATER));
+    turns_note_reply(*state, REQUEST, LATER + 1);
+    assert_true(is_moving(*state, JOB, LATER + TURNS_IDLE_MS));
+    assert_false(is_moving(*state, JOB, LATER + 1 + TURNS_IDLE_MS));
 }
 
 static void a_calm_directory_makes_room_for_another(void **state)

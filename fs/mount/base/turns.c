@@ -10,8 +10,8 @@
 struct crowded {
     uint64_t id, until_ms;
     uint64_t writer;    /* The unanswered request that holds the directory's lock, or 0. */
-    uint64_t first_job; /* As turns_is_moving has last seen it. */
-    uint64_t active_ms; /* When that function has last seen a writer, or another first job. */
+    uint64_t first_job; /* As turns_moving_until_ms has last seen it. */
+    uint64_t active_ms; /* When a writer, or another first job, was last seen. */
 };
 
 struct turns {
@@ -112,21 +112,24 @@ void turns_note_writer(struct turns *turns, pid_t tid, uint64_t directory, uint6
     mutex_unlock(&turns->lock);
 }
 
-void turns_note_reply(struct turns *turns, uint64_t unique)
+/* A reply prolongs the waits, but begins none. Otherwise a lone writer would wait again and again for a stuck event. */
+void turns_note_reply(struct turns *turns, uint64_t unique, uint64_t now_ms)
 {
     if (!turns->writers)
         return;
     mutex_lock(&turns->lock);
-    for (size_t i = 0; i < LIMIT_CROWDED; i++) {
-        if (turns->directories[i].writer == unique) {
-            turns->directories[i].writer = 0;
-            turns->writers--;
-        }
+    for (struct crowded *crowded = turns->directories; crowded < turns->directories + LIMIT_CROWDED; crowded++) {
+        if (crowded->writer != unique)
+            continue;
+        crowded->writer = 0;
+        turns->writers--;
+        if (now_ms < crowded->active_ms + TURNS_IDLE_MS)
+            crowded->active_ms = now_ms;
     }
     mutex_unlock(&turns->lock);
 }
 
-bool turns_is_moving(struct turns *turns, uint64_t directory, uint64_t first_job, uint64_t now_ms)
+uint64_t turns_moving_until_ms(struct turns *turns, uint64_t directory, uint64_t first_job, uint64_t now_ms)
 {
     mutex_lock(&turns->lock);
     struct crowded *crowded = enter_crowded(turns, directory, now_ms);
@@ -134,7 +137,7 @@ bool turns_is_moving(struct turns *turns, uint64_t directory, uint64_t first_job
         crowded->first_job = first_job;
         crowded->active_ms = now_ms;
     }
-    const bool is_moving = crowded && now_ms < crowded->active_ms + TURNS_IDLE_MS;
+    const uint64_t until_ms = crowded ? crowded->active_ms + TURNS_IDLE_MS : 0;
     mutex_unlock(&turns->lock);
-    return is_moving;
+    return until_ms;
 }

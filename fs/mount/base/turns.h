@@ -32,8 +32,8 @@ bool turns_is_crowded(struct turns *turns, uint64_t directory, uint64_t now_ms);
 bool turns_admit(struct turns *turns, pid_t tid);
 /* The kernel's request `unique` changes a name, and holds the directory's lock until the reply. */
 void turns_note_writer(struct turns *turns, pid_t tid, uint64_t directory, uint64_t unique);
-void turns_note_reply(struct turns *turns, uint64_t unique);
-/* Returns whether a wait for the directory's events can be of use. `first_job` names the oldest of them. */
-bool turns_is_moving(struct turns *turns, uint64_t directory, uint64_t first_job, uint64_t now_ms);
+void turns_note_reply(struct turns *turns, uint64_t unique, uint64_t now_ms);
+/* Returns until when a wait for the directory's events can be of use. `first_job` names the oldest of them. */
+uint64_t turns_moving_until_ms(struct turns *turns, uint64_t directory, uint64_t first_job, uint64_t now_ms);
 
 #endif

@@ -93,7 +93,7 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
     if (!unique) /* A notification has none. */
         return writev(fd, iov, count);
     pages_note_reply(mount->pages, unique);
-    turns_note_reply(mount->turns, unique & ~REQUEST_RESENT);
+    turns_note_reply(mount->turns, unique & ~REQUEST_RESENT, clock_ms());
     readers_replying(&serving->readers);
     const ssize_t sent = writev(fd, iov, count);
     const int error = errno;

@@ -34,6 +34,27 @@ struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const st
     return call;
 }
 
+static void resume_call(struct call *call, const struct result *result)
+{
+    if (result->code == ERR_OK)
+        call->again(call);
+    else
+        reply_code(call->req, result->code);
+}
+
+struct call *call_new_resuming(fuse_req_t req, void (*again)(struct call *call))
+{
+    struct call *call = call_new(req, resume_call);
+    call->again = again;
+    return call;
+}
+
+struct call *call_with(struct call *call, const void *state, size_t size)
+{
+    call->copy = mem_copy(state, size);
+    return call;
+}
+
 struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
     call->fi = *fi;
@@ -49,6 +70,14 @@ struct call *call_of_alarm(struct alarm *alarm)
 void call_set_name(struct call *call, const char *name)
 {
     call->name = mem_text(name);
+}
+
+void call_finish(struct call *call, const struct result *result)
+{
+    const uint64_t outer = request_unique();
+    request_set_unique(call->unique);
+    call->finish(call, result);
+    request_set_unique(outer);
 }
 
 void call_free(struct call *call)

@@ -59,13 +59,18 @@ struct call {
 
 /* Returns a new, interruptible call; never NULL. */
 struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const struct result *result));
+/* Returns a new call whose `finish` runs `again`, or replies with the error. */
+struct call *call_new_resuming(fuse_req_t req, void (*again)(struct call *call));
 /* Returns a new call that the mount makes on its own, without a kernel request. */
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
 /* Notes what the call is to open, and returns it. Until there is a handle, its fi.fh is the inode. */
 struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi);
+/* Gives the call a copy of its handler's state, and returns the call. */
+struct call *call_with(struct call *call, const void *state, size_t size);
 struct call *call_of_alarm(struct alarm *alarm);
 void call_set_name(struct call *call, const char *name);
-void call_free(struct call *call); /* Frees a call that was not submitted. */
+void call_finish(struct call *call, const struct result *result); /* Runs `finish` under the call's `unique`. */
+void call_free(struct call *call);                                /* Frees a call that was not submitted. */
 
 /* Each of these takes over the call, which may be freed on return, together with req. A fenced caller's request is
  * refused (SESSION_EXPIRED). A request that was checked before the session was lost is never sent under the next

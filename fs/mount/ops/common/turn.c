@@ -3,10 +3,15 @@
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/turns.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/ops/common/park.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/os/clock.h"
 
-enum { TURN_LOOK_MS = 2 };
+struct turn_wait {
+    struct parked parked;
+    uint64_t directory, last_job;
+    size_t jobs_left;
+};
 
 /* The renames that follow this host's own sequential names are no reason to slow its writers down. */
 static bool has_fallen_behind(const struct ghost_lane *lane)
@@ -25,62 +30,40 @@ void turn_note_writer(fuse_req_t req, uint64_t directory)
         turns_note_writer(mount->turns, fuse_req_ctx(req)->pid, directory, request_unique());
 }
 
-/* The call waits until the job `last_job` is done, or only `few_jobs` are left. */
-static struct call *call_behind(fuse_req_t req, uint64_t directory, uint64_t last_job, int few_jobs,
-                                void (*again)(struct call *call))
-{
-    struct call *call = call_new(req, NULL);
-    call->again = again;
-    call->stat.id = directory;
-    call->awaited = last_job;
-    call->finish_value = few_jobs;
-    call->until_ms = clock_ms() + LIMIT_TURN_WAIT_MS;
-    return call;
-}
-
-struct call *turn_call(fuse_req_t req, uint64_t directory, void (*again)(struct call *call))
+bool turn_is_due(fuse_req_t req, uint64_t directory)
 {
     struct mount *mount = mount_of(req);
     const pid_t tid = fuse_req_ctx(req)->pid;
     if (!turns_is_crowded(mount->turns, directory, clock_ms()) || inquire_changes_names(tid) != ANSWER_YES ||
         !turns_admit(mount->turns, tid))
-        return NULL;
+        return false;
     const struct ghost_lane lane = ghosts_lane(atomic_load(&mount->ghosts), directory);
-    return has_fallen_behind(&lane) ? call_behind(req, directory, lane.newest, 0, again) : NULL;
+    return has_fallen_behind(&lane);
 }
 
-struct call *turn_call_of_txn(fuse_req_t req, uint64_t directory, void (*again)(struct call *call))
+bool turn_is_due_for_txn(struct mount *mount, uint64_t directory)
 {
-    struct mount *mount = mount_of(req);
-    const struct ghost_lane lane = ghosts_lane(atomic_load(&mount->ghosts), directory);
-    if (lane.news <= LIMIT_TXN_BEHIND)
-        return NULL;
-    return call_behind(req, directory, lane.newest, LIMIT_TXN_BEHIND, again);
+    return ghosts_lane(atomic_load(&mount->ghosts), directory).news > LIMIT_TXN_BEHIND;
 }
 
-static bool has_events_ahead(const struct call *call, uint64_t now_ms)
+static uint64_t events_ahead_until_ms(struct parked *parked)
 {
-    const struct ghost_lane lane = ghosts_lane(atomic_load(&call->mount->ghosts), call->stat.id);
-    return lane.jobs > (size_t)call->finish_value && lane.first <= call->awaited &&
-           turns_is_moving(call->mount->turns, call->stat.id, lane.first, now_ms);
+    const struct turn_wait *wait = (struct turn_wait *)parked;
+    struct mount *mount = parked->call->mount;
+    const struct ghost_lane lane = ghosts_lane(atomic_load(&mount->ghosts), wait->directory);
+    if (lane.jobs <= wait->jobs_left || lane.first > wait->last_job)
+        return 0;
+    return turns_moving_until_ms(mount->turns, wait->directory, lane.first, clock_ms());
 }
 
-static void look_for_turn(struct alarm *alarm, bool stopping)
+void turn_await(struct call *call, uint64_t directory, size_t jobs_left)
 {
-    struct call *call = call_of_alarm(alarm);
-    const uint64_t now_ms = clock_ms();
-    if (!stopping && now_ms < call->until_ms && has_events_ahead(call, now_ms)) {
-        *alarm = (struct alarm){.due_ms = now_ms + TURN_LOOK_MS, .ring = look_for_turn};
-        writeback_set_alarm(call->mount->writeback, alarm);
-        return;
-    }
-    request_set_unique(call->unique);
-    call->again(call);
-    request_set_unique(0);
-    call_free(call);
-}
-
-void turn_await(struct call *call)
-{
-    look_for_turn(&call->alarm, false);
+    const struct turn_wait wait = {.parked = {.call = call,
+                                              .blocked_until_ms = events_ahead_until_ms,
+                                              .event = &call->mount->ghost_progress,
+                                              .deadline_ms = clock_ms() + LIMIT_TURN_WAIT_MS},
+                                   .directory = directory,
+                                   .last_job = ghosts_lane(atomic_load(&call->mount->ghosts), directory).newest,
+                                   .jobs_left = jobs_left};
+    park(&wait.parked, sizeof wait);
 }

@@ -6,14 +6,13 @@
 
 /* Call this for each change of a name, while the kernel has locked the directory. */
 void turn_note_writer(fuse_req_t req, uint64_t directory);
-/* Call this for a request that the kernel sends on a path's way into a directory. Returns NULL if the request can go
- * on. Otherwise the caller completes the call, except for `stat`, `awaited`, `finish_value` and `until_ms`, and gives
- * it to turn_await.
- */
-struct call *turn_call(fuse_req_t req, uint64_t directory, void (*again)(struct call *call));
+/* Call this once for a request that the kernel sends on a path's way into a directory. Returns whether the request has
+ * to wait. */
+bool turn_is_due(fuse_req_t req, uint64_t directory);
 /* Does the same for a transaction. It takes no lock, but many of them could commit faster than events are raised. */
-struct call *turn_call_of_txn(fuse_req_t req, uint64_t directory, void (*again)(struct call *call));
-/* Takes over the call, and runs its `again` after at most LIMIT_TURN_WAIT_MS. */
-void turn_await(struct call *call);
+bool turn_is_due_for_txn(struct mount *mount, uint64_t directory);
+/* Parks the call for at most LIMIT_TURN_WAIT_MS, until the directory's present events are raised or only `jobs_left`
+ * events wait there. The call's `finish` always gets ERR_OK. */
+void turn_await(struct call *call, uint64_t directory, size_t jobs_left);
 
 #endif
