@@ -110,14 +110,15 @@ static void send_after_release(struct call *call)
  * reference. */
 static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_lock *op)
 {
-    struct call *call = op->wait ? NULL : closing_call_of_lock(req, handle, send_after_release);
-    if (!call) {
+    if (op->wait || !closing_is_due_for_lock(handle)) {
         send_lock(handle, req, op);
         return;
     }
+    struct call *call = call_new_resuming(req, send_after_release);
+    call->handle = handle;
     call->lock = *op;
-    handle_unlock(handle);
-    closing_await(call);
+    mutex_unlock(&handle->lock);
+    closing_await_lock(call);
 }
 
 /* The handle may have moved to another file. */
@@ -141,10 +142,9 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
         submit_lock(handle, req, op);
         return;
     }
-    struct call *call = call_new(req, commits_go_on);
+    struct call *call = call_new_resuming(req, ask_committed);
     call->handle = handle;
     call->lock = *op;
-    call->again = ask_committed;
     struct written *written = files_lock(mount);
     if (releases)
         announce_release(written, call);
@@ -153,10 +153,11 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
     written_confirm(written, handle->descriptor, &call->waiter);
     if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
         mutex_unlock(&handle->lock);
-        commits_await(call);
+        commits_park(call);
         return;
     }
     files_unlock(mount);
+    call->handle = NULL;
     call_free(call);
     submit_lock(handle, req, op);
 }

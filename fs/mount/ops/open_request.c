@@ -465,9 +465,8 @@ void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         open_asking(req, ino, fi);
         return;
     }
-    struct call *call = closing_call(req, ino, open_waited);
-    if (call)
-        closing_await(call_opening(call, ino, fi));
+    if (closing_is_due(mount_of(req), ino))
+        closing_await(call_opening(call_new_resuming(req, open_waited), ino, fi), ino);
     else
         open_after_writes(req, ino, fi, 0);
 }

@@ -23,7 +23,6 @@
 #include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
-#include "proto/base/memory.h"
 
 /* Extracts the attribute changes from the kernel's request. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)
@@ -200,11 +199,9 @@ static void change_attr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
 {
     const struct op_set_attr set = attributes(znode_of(mount_of(req), ino), attr, to_set);
     const bool follows_closes = set.mask & ATTR_MTIME && !files_is_open(mount_of(req)->files, ino);
-    struct call *call = follows_closes ? closing_call(req, 0, submit_after_closes) : NULL;
-    if (call) {
+    if (follows_closes && closing_is_due(mount_of(req), 0)) {
         const struct parked_attr parked = {ino, *attr, to_set, retry};
-        call->copy = mem_copy(&parked, sizeof parked);
-        closing_await(call);
+        closing_await(call_with(call_new_resuming(req, submit_after_closes), &parked, sizeof parked), 0);
         return;
     }
     if (!(to_set & FUSE_SET_ATTR_SIZE) && buffered_attr_add(req, ino, &set))

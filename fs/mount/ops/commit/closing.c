@@ -1,59 +1,57 @@
 #include "fs/mount/ops/commit/closing.h"
 
+#include "fs/mount/files/handle.h"
 #include "fs/mount/locks/lock.h"
-#include "fs/mount/ops/commit/commit.h"
-#include "proto/base/number.h"
+#include "fs/mount/ops/common/park.h"
 #include "proto/os/clock.h"
 
-static struct call *new_closing_call(fuse_req_t req, uint64_t until_ms, void (*again)(struct call *call))
+struct release_wait {
+    struct parked parked;
+    fuse_ino_t ino;
+};
+
+static struct parked release_parked(struct call *call, uint64_t (*blocked_until_ms)(struct parked *parked),
+                                    uint64_t deadline_ms)
 {
-    if (!until_ms || until_ms <= clock_ms())
-        return NULL;
-    struct call *call = call_new(req, NULL);
-    call->until_ms = until_ms;
-    call->again = again;
-    return call;
+    return (struct parked){.call = call,
+                           .blocked_until_ms = blocked_until_ms,
+                           .event = &call->mount->released,
+                           .deadline_ms = deadline_ms,
+                           .stop_code = ERR_SESSION_EXPIRED};
 }
 
-struct call *closing_call(fuse_req_t req, fuse_ino_t ino, void (*again)(struct call *call))
+bool closing_is_due(const struct mount *mount, fuse_ino_t ino)
 {
-    struct call *call = new_closing_call(req, files_closing_ms(mount_of(req)->files, ino, UINT64_MAX), again);
-    if (call)
-        call->awaited = ino;
-    return call;
-}
-
-struct call *closing_call_of_lock(fuse_req_t req, struct handle *handle, void (*again)(struct call *call))
-{
-    struct call *call = new_closing_call(req, locks_closing_ms(mount_of(req)->locks, handle), again);
-    if (call)
-        call->handle = handle_ref(handle);
-    return call;
+    return files_closing_ms(mount->files, ino, UINT64_MAX) != 0;
 }
 
 /* The RELEASE of a new file without a commit closes the file a second time, for its removal. */
-static uint64_t closing_ms_of(const struct call *call)
+static uint64_t file_closing_until_ms(struct parked *parked)
 {
-    const struct mount *mount = call->mount;
-    return number_min(call->until_ms, call->handle ? locks_closing_ms(mount->locks, call->handle)
-                                                   : files_closing_ms(mount->files, call->awaited,
-                                                                      call->awaited ? UINT64_MAX : call->until_ms));
+    const fuse_ino_t ino = ((struct release_wait *)parked)->ino;
+    return files_closing_ms(parked->call->mount->files, ino, ino ? UINT64_MAX : parked->deadline_ms);
 }
 
-static void look_at_closes(struct alarm *alarm, bool stopping)
+void closing_await(struct call *call, fuse_ino_t ino)
 {
-    struct call *call = call_of_alarm(alarm);
-    if (!stopping && closing_ms_of(call) > clock_ms())
-        closing_await(call);
-    else
-        commits_resume(alarm, stopping);
+    const uint64_t deadline_ms = files_closing_ms(call->mount->files, ino, UINT64_MAX);
+    const struct release_wait wait = {release_parked(call, file_closing_until_ms, deadline_ms), ino};
+    park(&wait.parked, sizeof wait);
 }
 
-/* The count is read first, so that no RELEASE is missed. */
-void closing_await(struct call *call)
+bool closing_is_due_for_lock(const struct handle *handle)
 {
-    const uint64_t releases = call->mount->released.count;
-    call->alarm = (struct alarm){
-        .due_ms = closing_ms_of(call), .ring = look_at_closes, .event = &call->mount->released, .seen = releases};
-    writeback_set_alarm(call->mount->writeback, &call->alarm);
+    return locks_closing_ms(handle->mount->locks, handle) > clock_ms();
+}
+
+static uint64_t lock_closing_until_ms(struct parked *parked)
+{
+    return locks_closing_ms(parked->call->mount->locks, parked->call->handle);
+}
+
+void closing_await_lock(struct call *call)
+{
+    const uint64_t deadline_ms = locks_closing_ms(call->mount->locks, call->handle);
+    const struct parked wait = release_parked(call, lock_closing_until_ms, deadline_ms);
+    park(&wait, sizeof wait);
 }

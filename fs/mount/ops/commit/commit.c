@@ -65,8 +65,7 @@ static void end_submitted(struct call *call, int code)
     if (commit->reopens && code != ERR_OK)
         closes_send(mount->closes, id);
     stage_clear(&commit->stage);
-    if (call->handle)
-        handle_unref(call->handle);
+    call_drop_handle(call);
 }
 
 static void finish_commit(struct call *call, const struct result *result)
@@ -184,6 +183,8 @@ static void submit_commit(struct mount *mount, const struct written_commit *comm
 
 /* --- calls that wait --- */
 
+static void commits_go_on(struct call *call, const struct result *result);
+
 static void answer_call(struct call *call)
 {
     struct handle *handle = call->handle;
@@ -195,11 +196,8 @@ static void answer_call(struct call *call)
         files_unlock(call->mount);
     }
     call->finish(call, &(struct result){.code = call->waiter.code});
-    if (goes_on)
-        return;
-    call_free(call);
-    if (handle)
-        handle_unref(handle);
+    if (!goes_on)
+        call_free(call);
 }
 
 void commits_run(struct mount *mount)
@@ -235,7 +233,6 @@ void commits_await(struct call *call)
 void commits_resume(struct alarm *alarm, bool stopping)
 {
     struct call *call = call_of_alarm(alarm);
-    struct handle *handle = call->handle;
     request_set_unique(call->unique);
     if (stopping || call->waiter.code != ERR_OK)
         reply_code(call->req, stopping ? ERR_SESSION_EXPIRED : call->waiter.code);
@@ -243,15 +240,19 @@ void commits_resume(struct alarm *alarm, bool stopping)
         call->again(call);
     request_set_unique(0);
     call_free(call);
-    if (handle)
-        handle_unref(handle);
 }
 
-void commits_go_on(struct call *call, const struct result *result)
+static void commits_go_on(struct call *call, const struct result *result)
 {
     call->waiter.code = call->handle ? result->code : commits_code_for_path(result->code);
     call->alarm = (struct alarm){.ring = commits_resume};
     writeback_set_alarm(call->mount->writeback, &call->alarm);
+}
+
+void commits_park(struct call *call)
+{
+    call->finish = commits_go_on;
+    commits_await(call);
 }
 
 int commits_code_for_path(int code)

@@ -15,9 +15,9 @@ void commits_session(struct mount *mount, uint64_t session);
  * now or in the thread that ends the last commit. Takes over the call, and the reference to call->handle if there is
  * one. */
 void commits_await(struct call *call);
-/* Serves as the `finish` of a call that may wait for the client thread. It runs call->again in the thread of
- * writeback.h. If the commits have failed, it replies with their error instead. */
-void commits_go_on(struct call *call, const struct result *result);
+/* Works like commits_await for a call of call_new_resuming whose `again` must not run in the client thread. The call
+ * goes on as a parked call does (park.h). */
+void commits_park(struct call *call);
 /* Serves as the `ring` of call->alarm: it runs call->again, unless the mount stops or the waiter has an error. It frees
  * the call, and releases call->handle. */
 void commits_resume(struct alarm *alarm, bool stopping);

@@ -28,7 +28,7 @@ static void finish_abandon(struct call *call, const struct result *result)
     written_removal_ended(call->handle->file->written);
     files_set_closing(call->mount, call->handle->file, false);
     files_unlock(call->mount);
-    handle_unref(call->handle);
+    call_drop_handle(call);
     if (call->arg)
         reply_code(call->arg, ERR_OK);
 }

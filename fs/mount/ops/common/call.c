@@ -10,6 +10,7 @@
 #include "fs/mount/cache/read_ahead.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/files/closes.h"
+#include "fs/mount/files/handle.h"
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
@@ -80,8 +81,16 @@ void call_finish(struct call *call, const struct result *result)
     request_set_unique(outer);
 }
 
+void call_drop_handle(struct call *call)
+{
+    if (call->handle)
+        handle_unref(call->handle);
+    call->handle = NULL;
+}
+
 void call_free(struct call *call)
 {
+    call_drop_handle(call);
     data_unref(call->linked);
     free(call->copy);
     free(call->name);

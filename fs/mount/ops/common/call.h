@@ -26,7 +26,7 @@ struct call {
     bool is_commit;                   /* The fence has judged its writers, and does not judge the caller of `req`. */
 
     /* The fields below are for `finish`. `name` and `copy` are freed with the call. */
-    struct handle *handle;
+    struct handle *handle; /* The call has a reference, unless this is NULL. */
     struct fuse_file_info fi;
     struct node_stat stat; /* The stat of the affected znode, as far as it is known beforehand. */
     uint64_t parent;
@@ -70,6 +70,7 @@ struct call *call_with(struct call *call, const void *state, size_t size);
 struct call *call_of_alarm(struct alarm *alarm);
 void call_set_name(struct call *call, const char *name);
 void call_finish(struct call *call, const struct result *result); /* Runs `finish` under the call's `unique`. */
+void call_drop_handle(struct call *call);                         /* Gives up the reference before call_free does. */
 void call_free(struct call *call);                                /* Frees a call that was not submitted. */
 
 /* Each of these takes over the call, which may be freed on return, together with req. A fenced caller's request is
