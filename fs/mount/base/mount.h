@@ -80,7 +80,7 @@ struct mount {
     /* Parked requests wait for these events (park.h). */
     struct eventcount released;       /* A RELEASE has ended a file's close, or has given up a handle's locks. */
     struct eventcount ghost_progress; /* The queue of ghost.h has changed, or a ghost has got a directory's lock. */
-    struct eventcount names_expired;  /* A thread of expiry.h has sent names. */
+    struct eventcount names_expired;  /* The kernel has dropped names that may have been overdue. */
 };
 
 /* The mount a request belongs to. */

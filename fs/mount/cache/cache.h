@@ -60,9 +60,9 @@ bool cache_must_ask(struct cache *cache, uint64_t parent, const char *name);
  * the two lookups of a rename into that directory (ops/alias.h). */
 void cache_note_locked(struct cache *cache, uint64_t directory);
 
-/* Returns whether a path through the directory may meet a name that is gone. Call it inside the gate. *ticket begins as
- * 0, and keeps later names from prolonging the caller's wait. */
-bool cache_is_overdue(struct cache *cache, uint64_t directory, uint64_t *ticket);
+/* Returns until when a path through the directory may meet a name that is gone. The event `names_expired` can end that
+ * earlier. Call it inside the gate. *ticket begins as 0, and keeps later names from prolonging the caller's wait. */
+uint64_t cache_overdue_until_ms(struct cache *cache, uint64_t directory, uint64_t *ticket);
 
 /* --- called in the client thread, for the client_events of the same names --- */
 

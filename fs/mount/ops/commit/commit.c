@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "fs/mount/base/request_id.h"
-#include "fs/mount/base/writeback.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/control/control.h"
@@ -13,6 +12,7 @@
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/ops/commit/origin_commit.h"
+#include "fs/mount/ops/common/park.h"
 #include "fs/mount/ops/common/pause.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/memory.h"
@@ -183,26 +183,29 @@ static void submit_commit(struct mount *mount, const struct written_commit *comm
 
 /* --- calls that wait --- */
 
-static void commits_go_on(struct call *call, const struct result *result);
+static void resume_committed(struct call *call, const struct result *result)
+{
+    const int code = call->handle ? call->waiter.code : commits_code_for_path(call->waiter.code);
+    call_resume(call, result->code != ERR_OK ? result : &(struct result){.code = code});
+}
 
 static void answer_call(struct call *call)
 {
-    struct handle *handle = call->handle;
-    const bool goes_on = call->finish == commits_go_on;
-    request_set_unique(call->unique);
     if (call->reports_loss && call->waiter.code != ERR_OK) {
         files_lock(call->mount);
-        (void)written_take_untold(handle->descriptor);
+        (void)written_take_untold(call->handle->descriptor);
         files_unlock(call->mount);
     }
-    call->finish(call, &(struct result){.code = call->waiter.code});
-    if (!goes_on)
-        call_free(call);
+    if (call->finish == resume_committed) {
+        park_briefly(call);
+        return;
+    }
+    call_finish(call, &(struct result){.code = call->waiter.code});
+    call_free(call);
 }
 
 void commits_run(struct mount *mount)
 {
-    const uint64_t unique = request_unique();
     struct written_commit commit;
     for (;;) {
         struct written *written = files_lock(mount);
@@ -216,7 +219,6 @@ void commits_run(struct mount *mount)
             break;
         answer_call(call_of(waiter));
     }
-    request_set_unique(unique);
 }
 
 void commits_await(struct call *call)
@@ -230,28 +232,9 @@ void commits_await(struct call *call)
         answer_call(call);
 }
 
-void commits_resume(struct alarm *alarm, bool stopping)
-{
-    struct call *call = call_of_alarm(alarm);
-    request_set_unique(call->unique);
-    if (stopping || call->waiter.code != ERR_OK)
-        reply_code(call->req, stopping ? ERR_SESSION_EXPIRED : call->waiter.code);
-    else
-        call->again(call);
-    request_set_unique(0);
-    call_free(call);
-}
-
-static void commits_go_on(struct call *call, const struct result *result)
-{
-    call->waiter.code = call->handle ? result->code : commits_code_for_path(result->code);
-    call->alarm = (struct alarm){.ring = commits_resume};
-    writeback_set_alarm(call->mount->writeback, &call->alarm);
-}
-
 void commits_park(struct call *call)
 {
-    call->finish = commits_go_on;
+    call->finish = resume_committed;
     commits_await(call);
 }
 

@@ -12,15 +12,11 @@ void commits_run(struct mount *mount);
 void commits_session(struct mount *mount, uint64_t session);
 
 /* Ends the inputs that were given call->waiter, and unlocks the files. The call's `finish` runs with the waiter's code,
- * now or in the thread that ends the last commit. Takes over the call, and the reference to call->handle if there is
- * one. */
+ * now or in the thread that ends the last commit. Takes over the call. */
 void commits_await(struct call *call);
 /* Works like commits_await for a call of call_new_resuming whose `again` must not run in the client thread. The call
  * goes on as a parked call does (park.h). */
 void commits_park(struct call *call);
-/* Serves as the `ring` of call->alarm: it runs call->again, unless the mount stops or the waiter has an error. It frees
- * the call, and releases call->handle. */
-void commits_resume(struct alarm *alarm, bool stopping);
 /* Returns the code with which a call by path fails if its commits have. The kernel would repeat the call after ESTALE,
  * and the repetition would find nothing to wait for. */
 int commits_code_for_path(int code);

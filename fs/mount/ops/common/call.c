@@ -1,7 +1,6 @@
 #include "fs/mount/ops/common/call.h"
 
 #include <fcntl.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +34,7 @@ struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const st
     return call;
 }
 
-static void resume_call(struct call *call, const struct result *result)
+void call_resume(struct call *call, const struct result *result)
 {
     if (result->code == ERR_OK)
         call->again(call);
@@ -45,7 +44,7 @@ static void resume_call(struct call *call, const struct result *result)
 
 struct call *call_new_resuming(fuse_req_t req, void (*again)(struct call *call))
 {
-    struct call *call = call_new(req, resume_call);
+    struct call *call = call_new(req, call_resume);
     call->again = again;
     return call;
 }
@@ -61,11 +60,6 @@ struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_f
     call->fi = *fi;
     call->fi.fh = ino;
     return call;
-}
-
-struct call *call_of_alarm(struct alarm *alarm)
-{
-    return (struct call *)(void *)((char *)alarm - offsetof(struct call, alarm));
 }
 
 void call_set_name(struct call *call, const char *name)
@@ -140,9 +134,7 @@ static void done(void *arg, const struct result *result)
     bool again = waits_for_outcome(call) && result->code == ERR_OUTCOME_UNKNOWN;
     if (call->owning.makes && !again) /* The next call of the process must find it as the owner. */
         owner_settle(call->mount, &call->owning, result);
-    request_set_unique(call->unique);
-    call->finish(call, result);
-    request_set_unique(0);
+    call_finish(call, result);
     call->answered = true;
     if (again)
         return;

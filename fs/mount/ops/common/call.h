@@ -4,7 +4,6 @@
 #define PACT_CALL_H
 
 #include "fs/mount/base/mount.h"
-#include "fs/mount/base/writeback.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/processes/owner.h"
 
@@ -44,8 +43,6 @@ struct call {
     bool reports_loss;       /* It is a write or an fsync through `handle`, whose failure the program notices. */
     enum pages_fate pages;   /* What a RELEASE has to do about the kernel's pages. */
     uint64_t began_ms;       /* When it first had to wait for a rewrite (ops/commit/visits.h), or 0. */
-    uint64_t until_ms;       /* When its wait for a RELEASE ends (ops/commit/closing.h). */
-    struct alarm alarm;      /* Lets it go on in the thread of writeback.h. */
 
     uint64_t session;      /* Unless this is 0, the request is refused under any other session. */
     uint64_t claim;        /* What the request prepares or takes (claim.h), or 0. */
@@ -59,7 +56,7 @@ struct call {
 
 /* Returns a new, interruptible call; never NULL. */
 struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const struct result *result));
-/* Returns a new call whose `finish` runs `again`, or replies with the error. */
+/* Returns a new call whose `finish` is call_resume. */
 struct call *call_new_resuming(fuse_req_t req, void (*again)(struct call *call));
 /* Returns a new call that the mount makes on its own, without a kernel request. */
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
@@ -67,7 +64,6 @@ struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call,
 struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi);
 /* Gives the call a copy of its handler's state, and returns the call. */
 struct call *call_with(struct call *call, const void *state, size_t size);
-struct call *call_of_alarm(struct alarm *alarm);
 void call_set_name(struct call *call, const char *name);
 void call_finish(struct call *call, const struct result *result); /* Runs `finish` under the call's `unique`. */
 void call_drop_handle(struct call *call);                         /* Gives up the reference before call_free does. */
@@ -83,6 +79,8 @@ void call_sync(struct call *call); /* Runs `finish` once this mount shows all th
 /* Works like call_sync, but `finish` gets ERR_NO_QUORUM if there is no leader, even for a call that only reads. */
 void call_sync_or_give_up(struct call *call);
 
+/* Serves as a `finish` that runs `again`, or replies with the error. */
+void call_resume(struct call *call, const struct result *result);
 /* Serves as a `finish` that replies with the result code only. */
 void call_reply_code(struct call *call, const struct result *result);
 

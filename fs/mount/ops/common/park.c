@@ -45,6 +45,8 @@ static void unpark(struct parked *parked, bool stopping)
 static bool test_condition(struct parked *parked)
 {
     struct alarm *alarm = &parked->alarm;
+    if (!parked->blocked_until_ms)
+        return false;
     alarm->event = parked->event;
     alarm->seen = parked->event->count;
     alarm->due_ms = number_min(parked->deadline_ms, parked->blocked_until_ms(parked));
@@ -67,4 +69,10 @@ void park(const struct parked *wait, size_t size)
     park_watch_signals(parked);
     (void)test_condition(parked);
     writeback_set_alarm(parked->call->mount->writeback, &parked->alarm);
+}
+
+void park_briefly(struct call *call)
+{
+    const struct parked wait = {.call = call, .stop_code = ERR_SESSION_EXPIRED};
+    park(&wait, sizeof wait);
 }

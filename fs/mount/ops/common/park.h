@@ -40,5 +40,7 @@ struct parked {
 
 /* Takes over the call, and copies the wait's structure of `size` bytes. The caller holds no lock. */
 void park(const struct parked *wait, size_t size);
+/* Only passes the call to the thread of writeback.h. Its `stop_code` is ERR_SESSION_EXPIRED. */
+void park_briefly(struct call *call);
 
 #endif
