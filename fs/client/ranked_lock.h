@@ -49,8 +49,7 @@
     X(CALLS, "the statistics of calls")                                                                                \
     X(PAGES, "the queue of pages that the kernel must drop")                                                           \
     X(EXPIRY, "the queue of names that the kernel must drop")                                                          \
-    X(PAUSES, "the calls that wait for the end of an outage")                                                          \
-    X(WRITEBACK, "the time of the next commit")                                                                        \
+    X(WRITEBACK, "the time of the next commit, and the alarms")                                                        \
     X(ORIGINS, "the opens whose path is not confirmed")                                                                \
     X(TURNS, "the directories whose events are behind")                                                                \
     X(SUBMOUNTS, "what is mounted inside the mount")                                                                   \

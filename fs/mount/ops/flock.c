@@ -173,11 +173,11 @@ static void begin_lock(struct handle *handle, fuse_req_t req, const struct op_lo
         ask_lock(handle, req, op);
         return;
     }
-    struct call *call = pause_call(req, lock_after_pause, NULL, 0);
+    struct call *call = call_new_resuming(req, lock_after_pause);
     call->fi.fh = handle->fh;
     call->lock = *op;
     handle_unlock(handle);
-    pause_await(call, PAUSE_THROUGHOUT);
+    pause_await_as(call, PAUSE_THROUGHOUT, op->wait ? PARK_INTERRUPTIBLE : PARK_KILLABLE);
 }
 
 static void lock_after_pause(struct call *call)

@@ -360,7 +360,7 @@ static void open_after_pause(struct call *call)
 static bool handle_outage(fuse_req_t req, struct opening *opening)
 {
     if (pause_is_due(req, PAUSE_THROUGHOUT)) {
-        pause_await(pause_call(req, open_after_pause, opening, sizeof *opening), PAUSE_THROUGHOUT);
+        pause_await(call_with(call_new_resuming(req, open_after_pause), opening, sizeof *opening), PAUSE_THROUGHOUT);
         return true;
     }
     if (!may_go_unchecked(req, opening))

@@ -297,7 +297,7 @@ static void check_and_change(fuse_req_t req, fuse_ino_t ino, struct stat attr, i
     const uint64_t id = znode_of(mount, ino);
     if (pause_is_due(req, PAUSE_THROUGHOUT) && pause_suits_attributes(mount, id)) {
         const struct parked_attr parked = {ino, attr, to_set, retry};
-        pause_await(pause_call(req, change_after_pause, &parked, sizeof parked), PAUSE_THROUGHOUT);
+        pause_await(call_with(call_new_resuming(req, change_after_pause), &parked, sizeof parked), PAUSE_THROUGHOUT);
         return;
     }
     int code = check(req, id, &attr, to_set);

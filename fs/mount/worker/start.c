@@ -389,7 +389,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .contents = contents_new(),
         .fdtables = fdtables_new(),
         .authors = authors_new(),
-        .pauses = pauses_new(mount),
+        .pauses = pauses_new(),
         .timeout_mark = clock_ns(),
         .turns = turns_new(),
         .handles = handles_new(options->handover),
@@ -499,7 +499,6 @@ void mount_stop(struct mount *mount)
     const bool is_unmounted = atomic_load(&serving->has_left_loop);
     fence_at_stop(serving, is_unmounted); /* Inherited locks can be found only while the mount is in its place. */
     early_stop(serving->early);
-    pauses_stop(mount->pauses);
     writeback_stop(mount->writeback);
     if (ghosts)
         ghosts_stop(ghosts);
@@ -540,7 +539,7 @@ void mount_stop(struct mount *mount)
     backlog_close(&serving->backlog);
     fdtables_free(mount->fdtables);
     authors_free(mount->authors);
-    pauses_free(mount->pauses);
+    free(mount->pauses);
     turns_free(mount->turns);
     templates_free(mount->templates);
     backups_free(mount->backups);

@@ -205,7 +205,7 @@ static void on_idle(void *arg)
     versions_settle(mount->versions);
     backlog_idle(&serving->backlog, mount);
     stale_opens_watch(mount);
-    pauses_resume_due(mount->pauses);
+    pauses_resume_due(mount);
     drain_client_idle(&serving->drain);
     if (mount->root != ROOT_ID)
         look_at_root(serving);

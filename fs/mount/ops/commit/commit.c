@@ -340,7 +340,7 @@ static void sync_after_pause(struct call *call)
 
 static void pause_fsync(fuse_req_t req, const struct fuse_file_info *fi)
 {
-    pause_await(pause_call(req, sync_after_pause, fi, sizeof *fi), PAUSE_THROUGHOUT);
+    pause_await(call_with(call_new_resuming(req, sync_after_pause), fi, sizeof *fi), PAUSE_THROUGHOUT);
 }
 
 static void finish_catching_up(struct call *call, const struct result *result)

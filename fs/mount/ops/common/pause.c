@@ -1,48 +1,24 @@
 #include "fs/mount/ops/common/pause.h"
 
-#include <assert.h>
-#include <stdlib.h>
-#include <utlist.h>
-
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fence.h"
-#include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 
-enum paused_state { PAUSED_NEW, PAUSED_LISTED, PAUSED_ENDING };
-
-struct paused {
-    struct alarm alarm; /* It comes first, so that a pointer to it can be cast to the structure. */
-    struct call *call;
-    enum pause_span span;
-    enum paused_state state;
-    int code; /* The first of a list that ends has the result of all. */
-    struct paused *prev, *next;
-};
-
 struct pauses {
-    struct mount *mount;
-    uint64_t session;  /* The mount's session at the client thread's last turn. Only that thread uses it. */
-    struct mutex lock; /* It protects the following fields, and the state of each call. */
-    struct paused *lists[PAUSE_SPANS];
-    bool is_stopped;
+    uint64_t session; /* The mount's session at the client thread's last turn. Only that thread uses it. */
+    struct eventcount ends[PAUSE_SPANS];
 };
 
-struct pauses *pauses_new(struct mount *mount)
-{
-    struct pauses *pauses = mem_new(sizeof *pauses);
-    pauses->mount = mount;
-    mutex_init(&pauses->lock, RANK_PAUSES);
-    return pauses;
-}
+struct outage_wait {
+    struct parked parked;
+    uint64_t ends; /* How often the span had ended before the wait. */
+};
 
-void pauses_free(struct pauses *pauses)
+struct pauses *pauses_new(void)
 {
-    assert(!atomic_load(&pauses->mount->paused_calls));
-    mutex_destroy(&pauses->lock);
-    free(pauses);
+    return mem_new(sizeof(struct pauses));
 }
 
 /* --- who waits --- */
@@ -84,127 +60,55 @@ bool pause_suits_attributes(struct mount *mount, uint64_t id)
     return mount_stat(mount, id, &stat) != ERR_OK || stat.kind != KIND_DIRECTORY;
 }
 
-/* --- the end of a wait --- */
-
-static void finish_paused(struct paused *paused, int code)
-{
-    struct call *call = paused->call;
-    assert(paused->state == PAUSED_ENDING);
-    fuse_req_interrupt_func(call->req, NULL, NULL); /* This waits for an interrupt_paused that is running. */
-    const struct result result = {.code = atomic_load(&call->interrupted) ? ERR_INTERRUPTED : code};
-    free(paused);
-    atomic_fetch_sub(&call->mount->paused_calls, 1);
-    request_set_unique(call->unique);
-    call->finish(call, &result);
-    request_set_unique(0);
-    call_free(call);
-}
-
-static void finish_list(struct alarm *alarm, bool stopping)
-{
-    struct paused *list = (struct paused *)alarm;
-    const int code = stopping ? ERR_NO_QUORUM : list->code;
-    for (struct paused *paused = list, *next; paused; paused = next) {
-        next = paused->next;
-        finish_paused(paused, code);
-    }
-}
-
-/* One alarm serves the whole list, so the calls go on in their order. */
-static void schedule_list(const struct pauses *pauses, struct paused *list, int code)
-{
-    list->code = code;
-    list->alarm = (struct alarm){.ring = finish_list};
-    writeback_set_alarm(pauses->mount->writeback, &list->alarm);
-}
-
-/* The caller holds the lock. No call is listed after pauses_stop, so the alarm never rings in the caller's thread. */
-static void end_span(struct pauses *pauses, enum pause_span span, int code)
-{
-    struct paused *list = pauses->lists[span];
-    pauses->lists[span] = NULL;
-    for (struct paused *paused = list; paused; paused = paused->next)
-        paused->state = PAUSED_ENDING;
-    if (list)
-        schedule_list(pauses, list, code);
-}
+/* --- the wait --- */
 
 /* A lost session fences some callers, who need not wait any longer. */
-void pauses_resume_due(struct pauses *pauses)
+void pauses_resume_due(struct mount *mount)
 {
-    const uint64_t session = atomic_load(&pauses->mount->own_session);
+    struct pauses *pauses = mount->pauses;
+    const uint64_t session = atomic_load(&mount->own_session);
     const bool has_other_session = session != pauses->session;
     pauses->session = session;
-    if (!atomic_load(&pauses->mount->paused_calls))
+    if (!atomic_load(&mount->paused_calls))
         return;
-    const enum client_outage outage = outage_of(pauses->mount);
-    mutex_lock(&pauses->lock);
+    const enum client_outage outage = outage_of(mount);
     for (enum pause_span span = 0; span < PAUSE_SPANS; span++)
         if (has_other_session || !span_covers(span, outage))
-            end_span(pauses, span, ERR_OK);
-    mutex_unlock(&pauses->lock);
+            writeback_notify(mount->writeback, &pauses->ends[span]);
 }
 
-void pauses_stop(struct pauses *pauses)
+static uint64_t paused_until_ms(struct parked *parked)
 {
-    mutex_lock(&pauses->lock);
-    pauses->is_stopped = true;
-    for (enum pause_span span = 0; span < PAUSE_SPANS; span++)
-        end_span(pauses, span, ERR_NO_QUORUM);
-    mutex_unlock(&pauses->lock);
+    return parked->event->count == ((struct outage_wait *)parked)->ends ? UINT64_MAX : 0;
 }
 
-static void interrupt_paused(fuse_req_t req, void *arg)
+static void leave_pause(struct parked *parked)
 {
-    struct paused *paused = arg;
-    struct pauses *pauses = mount_of(req)->pauses;
-    if (!paused->call->lock.wait && !process_is_interrupted(fuse_req_ctx(req)->pid))
+    atomic_fetch_sub(&parked->call->mount->paused_calls, 1);
+}
+
+void pause_await_as(struct call *call, enum pause_span span, enum park_signals signals)
+{
+    struct mount *mount = call->mount;
+    struct outage_wait wait = {.parked = {.call = call,
+                                          .blocked_until_ms = paused_until_ms,
+                                          .event = &mount->pauses->ends[span],
+                                          .deadline_ms = UINT64_MAX,
+                                          .signals = signals,
+                                          .stop_code = ERR_NO_QUORUM,
+                                          .leave = leave_pause},
+                               .ends = mount->pauses->ends[span].count};
+    if (atomic_fetch_add(&mount->paused_calls, 1) >= LIMIT_PAUSED_CALLS) {
+        leave_pause(&wait.parked);
+        call_finish(call, &(struct result){.code = ERR_NO_QUORUM});
+        call_free(call);
         return;
-    mutex_lock(&pauses->lock);
-    atomic_store(&paused->call->interrupted, true);
-    if (paused->state == PAUSED_LISTED) {
-        DL_DELETE(pauses->lists[paused->span], paused);
-        paused->next = NULL;
-        paused->state = PAUSED_ENDING;
-        schedule_list(pauses, paused, ERR_INTERRUPTED);
     }
-    mutex_unlock(&pauses->lock);
+    park(&wait.parked, sizeof wait);
+    client_wake_idle(mount->client); /* The outage may have changed since pause_is_due. */
 }
-
-/* --- the start of a wait --- */
 
 void pause_await(struct call *call, enum pause_span span)
 {
-    struct mount *mount = call->mount;
-    struct pauses *pauses = mount->pauses;
-    struct paused *paused = mem_alloc(sizeof *paused);
-    *paused = (struct paused){.call = call, .span = span, .state = PAUSED_NEW};
-    const bool has_room = atomic_fetch_add(&mount->paused_calls, 1) < LIMIT_PAUSED_CALLS;
-    fuse_req_interrupt_func(call->req, interrupt_paused, paused);
-    mutex_lock(&pauses->lock);
-    const bool waits = has_room && !pauses->is_stopped && !atomic_load(&call->interrupted);
-    paused->state = waits ? PAUSED_LISTED : PAUSED_ENDING;
-    if (waits)
-        DL_APPEND(pauses->lists[span], paused);
-    mutex_unlock(&pauses->lock);
-    if (waits)
-        client_wake_idle(mount->client); /* The outage may have changed since pause_is_due. */
-    else
-        schedule_list(pauses, paused, ERR_NO_QUORUM);
-}
-
-static void begin_again(struct call *call, const struct result *result)
-{
-    if (result->code == ERR_OK)
-        call->again(call);
-    else
-        reply_code(call->req, result->code);
-}
-
-struct call *pause_call(fuse_req_t req, void (*again)(struct call *call), const void *arguments, size_t len)
-{
-    struct call *call = call_new(req, begin_again);
-    call->again = again;
-    call->copy = len ? mem_copy(arguments, len) : NULL;
-    return call;
+    pause_await_as(call, span, PARK_KILLABLE);
 }

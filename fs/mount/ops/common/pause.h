@@ -5,7 +5,7 @@
 #ifndef PACT_PAUSE_H
 #define PACT_PAUSE_H
 
-#include "fs/mount/ops/common/call.h"
+#include "fs/mount/ops/common/park.h"
 
 /* The stages of an outage (enum client_outage) in which a call waits. */
 enum pause_span {
@@ -15,12 +15,9 @@ enum pause_span {
     PAUSE_SPANS
 };
 
-struct pauses *pauses_new(struct mount *mount);
-/* Fails the paused calls, and all later ones. writeback_stop must follow. */
-void pauses_stop(struct pauses *pauses);
-void pauses_free(struct pauses *pauses);
+struct pauses *pauses_new(void); /* The caller frees the result with free(). */
 /* Resumes the calls whose wait is over. Call it at each turn of the client thread. */
-void pauses_resume_due(struct pauses *pauses);
+void pauses_resume_due(struct mount *mount);
 
 /* Returns whether the current request has to wait. A request that would fail after the outage too does not wait. */
 bool pause_is_due(fuse_req_t req, enum pause_span span);
@@ -29,13 +26,11 @@ bool pause_is_due_for(fuse_req_t req, const struct handle *handle, enum pause_sp
 /* Returns whether a change of this znode's attributes may wait. For a directory, that would keep readers out. */
 bool pause_suits_attributes(struct mount *mount, uint64_t id);
 
-/* Takes over the call. The caller holds no lock. The call's `finish` runs in the thread of writeback.h, with one of
- * these codes:
+/* Parks the call. Its `finish` gets one of these codes:
  * - ERR_OK: the outage has changed, and the call begins again with pause_is_due.
- * - ERR_INTERRUPTED: a signal has ended the wait. Any signal does so if call->lock.wait is set.
- * - ERR_NO_QUORUM: the mount stops, or LIMIT_PAUSED_CALLS are waiting. */
-void pause_await(struct call *call, enum pause_span span);
-/* Returns a call whose `finish` runs `again`, or replies with the error. The call gets a copy of the arguments. */
-struct call *pause_call(fuse_req_t req, void (*again)(struct call *call), const void *arguments, size_t len);
+ * - ERR_INTERRUPTED: a signal has ended the wait.
+ * - ERR_NO_QUORUM: the mount stops, or LIMIT_PAUSED_CALLS are waiting. In that case the call is not parked. */
+void pause_await_as(struct call *call, enum pause_span span, enum park_signals signals);
+void pause_await(struct call *call, enum pause_span span); /* The wait is PARK_KILLABLE. */
 
 #endif

@@ -185,7 +185,7 @@ static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
         return;
     }
     if ((access_of_flags(fi->flags) & W_OK) && pause_is_due(req, PAUSE_THROUGHOUT)) {
-        pause_await(call_opening(pause_call(req, open_txn_after_pause, NULL, 0), ino, fi), PAUSE_THROUGHOUT);
+        pause_await(call_opening(call_new_resuming(req, open_txn_after_pause), ino, fi), PAUSE_THROUGHOUT);
         return;
     }
     int code = access_of_flags(fi->flags) & W_OK ? mount_may_claim(req, CLAIM_ANY) : ERR_OK;
