@@ -113,7 +113,7 @@ static void await_step(fuse_req_t req, struct handle *handle, const struct edit_
     else if (step == EDIT_NEEDS_ROOM)
         call_sync(call);
     else
-        visits_wait(call, call->parent, &(struct visit){.kind = VISIT_RESTARTS});
+        visits_wait(call, call->parent, &(struct visit){.kind = VISIT_RESTARTS}, (struct visit_terms){0});
 }
 
 /* A buffer takes writes during an election. Later in an outage, it would probably be lost with the session. */

@@ -74,12 +74,13 @@ static void reply_opened(struct call *call, const struct result *result)
 
 static void finish_visit(struct call *call, const struct result *result);
 
-static void await_rewrite(fuse_req_t req, const struct opening *opening, const struct visit *visit)
+static void await_rewrite(struct call *call, const struct visit *visit)
 {
-    struct call *call = carry(call_new(req, finish_visit), opening);
-    call->retried = opening->current || opening->repeated;
-    call->awaited = znode_to_open(call->mount, opening->ino);
-    visits_wait(call, opening->ino, visit);
+    struct opening *opening = call->copy;
+    const bool is_retry = opening->current || opening->repeated;
+    const struct visit_terms terms = {.began_ms = &opening->began_ms,
+                                      .retried_id = is_retry ? znode_to_open(call->mount, opening->ino) : 0};
+    visits_wait(call, opening->ino, visit, terms);
 }
 
 static void open_now(fuse_req_t req, struct opening *opening)
@@ -91,7 +92,7 @@ static void open_now(fuse_req_t req, struct opening *opening)
     if (outlasts_error(req, opening, code))
         return;
     if (code == ERR_BUSY)
-        await_rewrite(req, opening, &visit);
+        await_rewrite(carry(call_new(req, finish_visit), opening), &visit);
     else if (code != ERR_OK)
         reply_inode_code(req, code);
     else if (mount->writes_through && (fi->flags & O_TRUNC))
@@ -152,7 +153,6 @@ static void finish_sums(struct call *call, const struct result *result)
 static void finish_visit(struct call *call, const struct result *result)
 {
     struct opening *opening = call->copy;
-    opening->began_ms = call->began_ms;
     opening->current |= opening->repeated;
     finish_sums(call, result);
 }
@@ -415,18 +415,17 @@ static bool is_replicated(fuse_ino_t ino)
     return !unnamed_is(ino);
 }
 
-static void begin_open(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi, uint64_t began_ms)
+static void begin_open(fuse_req_t req, struct opening *opening)
 {
     struct mount *mount = mount_of(req);
-    struct opening opening = {.ino = ino, .fi = *fi, .began_ms = began_ms};
-    if (open_writes(fi->flags))
-        open_to_write(req, &opening);
+    if (open_writes(opening->fi.flags))
+        open_to_write(req, opening);
     else if (mount->linearizable)
-        call_sync(carry(subscribe_call(req, open_synced), &opening));
-    else if (mount->close_to_open && is_replicated(ino))
-        close_to_open_sync(req, &opening, znode_to_open(mount, ino), open_synced);
+        call_sync(carry(subscribe_call(req, open_synced), opening));
+    else if (mount->close_to_open && is_replicated(opening->ino))
+        close_to_open_sync(req, opening, znode_to_open(mount, opening->ino), open_synced);
     else
-        open_with_sums(req, &opening);
+        open_with_sums(req, opening);
 }
 
 static bool meets_writes(struct mount *mount, fuse_ino_t ino, struct visit *visit)
@@ -443,30 +442,29 @@ static bool meets_writes(struct mount *mount, fuse_ino_t ino, struct visit *visi
 
 static void open_waited(struct call *call);
 
-static void open_after_writes(fuse_req_t req, fuse_ino_t ino, const struct fuse_file_info *fi, uint64_t began_ms)
+static void open_after_writes(fuse_req_t req, struct opening *opening)
 {
-    const bool reads = (fi->flags & O_ACCMODE) != O_WRONLY && !(fi->flags & O_TRUNC);
-    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, began_ms);
+    const bool reads = (opening->fi.flags & O_ACCMODE) != O_WRONLY && !(opening->fi.flags & O_TRUNC);
+    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, opening->began_ms);
     visit.kind = VISIT_OPENS;
-    if (reads && meets_writes(mount_of(req), ino, &visit))
-        visits_wait(call_opening(subscribe_call(req, open_waited), ino, fi), ino, &visit);
+    if (reads && meets_writes(mount_of(req), opening->ino, &visit))
+        await_rewrite(carry(call_new_resuming(req, open_waited), opening), &visit);
     else
-        begin_open(req, ino, fi, began_ms);
+        begin_open(req, opening);
 }
 
 static void open_waited(struct call *call)
 {
-    open_after_writes(call->req, call->fi.fh, &call->fi, call->began_ms);
+    open_after_writes(call->req, call->copy);
 }
 
 void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-    if (control_is(ino) && control_asks(control_kind(ino)) && !open_writes(fi->flags)) {
+    struct opening opening = {.ino = ino, .fi = *fi};
+    if (control_is(ino) && control_asks(control_kind(ino)) && !open_writes(fi->flags))
         open_asking(req, ino, fi);
-        return;
-    }
-    if (closing_is_due(mount_of(req), ino))
-        closing_await(call_opening(call_new_resuming(req, open_waited), ino, fi), ino);
+    else if (closing_is_due(mount_of(req), ino))
+        closing_await(carry(call_new_resuming(req, open_waited), &opening), ino);
     else
-        open_after_writes(req, ino, fi, 0);
+        open_after_writes(req, &opening);
 }

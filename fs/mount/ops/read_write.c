@@ -9,7 +9,6 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
-#include "fs/mount/ops/common/subscribe.h"
 #include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
@@ -83,13 +82,14 @@ struct read_request {
     size_t size;
     off_t offset;
     struct fuse_file_info fi;
+    uint64_t began_ms; /* When the read first had to wait for another process, or 0. */
 };
 
 static void read_after_visit(struct call *call);
 
-static void answer_read(fuse_req_t req, const struct read_request *asked, uint64_t began_ms)
+static void answer_read(fuse_req_t req, const struct read_request *asked)
 {
-    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, began_ms);
+    struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, asked->began_ms);
     struct handle *handle = handle_at(req, &asked->fi, asked->offset);
     struct bytes bytes;
     if (!handle)
@@ -99,9 +99,9 @@ static void answer_read(fuse_req_t req, const struct read_request *asked, uint64
     const fuse_ino_t ino = handle->ino;
     handle_unlock(handle);
     if (code == ERR_BUSY) {
-        struct call *call = subscribe_call(req, read_after_visit);
-        call->copy = mem_copy(asked, sizeof *asked);
-        visits_wait(call, ino, &visit);
+        struct call *call = call_with(call_new_resuming(req, read_after_visit), asked, sizeof *asked);
+        struct read_request *copy = call->copy;
+        visits_wait(call, ino, &visit, (struct visit_terms){.began_ms = &copy->began_ms});
     } else if (code != ERR_OK) {
         reply_code(req, code);
     } else {
@@ -112,7 +112,7 @@ static void answer_read(fuse_req_t req, const struct read_request *asked, uint64
 
 static void read_after_visit(struct call *call)
 {
-    answer_read(call->req, call->copy, call->began_ms);
+    answer_read(call->req, call->copy);
 }
 
 void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct fuse_file_info *fi)
@@ -122,7 +122,7 @@ void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset, struct f
         return;
     }
     files_wait_dropping(mount_of(req)->files, ino);
-    answer_read(req, &(struct read_request){size, offset, *fi}, 0);
+    answer_read(req, &(struct read_request){.size = size, .offset = offset, .fi = *fi});
 }
 
 /* --- writing --- */

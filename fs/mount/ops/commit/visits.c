@@ -1,61 +1,60 @@
 #include "fs/mount/ops/commit/visits.h"
 
-#include <stdlib.h>
+#include <stddef.h>
 
-#include "fs/mount/base/request_id.h"
 #include "fs/mount/buffer/carry.h"
 #include "fs/mount/ops/commit/commit.h"
+#include "fs/mount/ops/common/park.h"
 #include "fs/mount/ops/common/retry.h"
-#include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
-struct visitor {
-    struct visit visit; /* It comes first, so that a pointer to it can be cast to the visitor. */
-    struct call *call;
-    struct file *file; /* The visitor has a count of it. */
+struct rewrite_wait {
+    struct parked parked;
+    struct visit visit;
+    struct file *file; /* The wait has a count of it. */
+    struct visit_terms terms;
 };
 
-static void recall_visitor(fuse_req_t req, void *arg)
+static struct rewrite_wait *wait_of_visit(const struct visit *visit)
 {
-    struct visitor *visitor = arg;
-    struct mount *mount = mount_of(req);
-    if (!process_is_interrupted(visitor->visit.thread))
-        return;
-    atomic_store(&visitor->call->interrupted, true);
-    written_recall(files_lock(mount), &visitor->visit);
+    return (struct rewrite_wait *)(void *)((char *)visit - offsetof(struct rewrite_wait, visit));
+}
+
+static void recall_visit(struct parked *parked)
+{
+    struct mount *mount = parked->call->mount;
+    written_recall(files_lock(mount), &((struct rewrite_wait *)parked)->visit);
     files_unlock(mount);
 }
 
-static void end_visit(struct visitor *visitor, bool stopping)
+static void leave_visit(struct parked *parked)
 {
-    struct call *call = visitor->call;
-    const uint64_t unique = request_unique();
-    /* This waits for a recall_visitor that is running. */
-    fuse_req_interrupt_func(call->req, NULL, NULL);
-    const bool gives_up = atomic_load(&call->interrupted);
-    call->began_ms = visitor->visit.began_ms ? visitor->visit.began_ms : clock_ms();
-    free(visitor);
-    request_set_unique(call->unique);
-    call->finish(call, &(struct result){.code = stopping ? ERR_SESSION_EXPIRED : gives_up ? ERR_INTERRUPTED : ERR_OK});
-    request_set_unique(unique);
-    call_free(call);
+    const struct rewrite_wait *wait = (struct rewrite_wait *)parked;
+    if (wait->terms.began_ms)
+        *wait->terms.began_ms = wait->visit.began_ms ? wait->visit.began_ms : clock_ms();
 }
 
-void visits_wait(struct call *call, fuse_ino_t ino, const struct visit *visit)
+void visits_wait(struct call *call, fuse_ino_t ino, const struct visit *visit, struct visit_terms terms)
 {
     struct mount *mount = call->mount;
-    struct visitor *visitor = mem_alloc(sizeof *visitor);
-    *visitor = (struct visitor){.visit = *visit, .call = call};
-    fuse_req_interrupt_func(call->req, recall_visitor, visitor);
-    struct file *file = visitor->file = files_enter(mount, ino);
-    if (!file) {
-        end_visit(visitor, false);
+    struct rewrite_wait *wait = mem_alloc(sizeof *wait);
+    *wait = (struct rewrite_wait){.parked = {.call = call,
+                                             .signals = visit->thread ? PARK_KILLABLE : PARK_UNINTERRUPTIBLE,
+                                             .stop_code = ERR_SESSION_EXPIRED,
+                                             .leave = leave_visit,
+                                             .cancel = recall_visit},
+                                  .visit = *visit,
+                                  .terms = terms};
+    park_watch_signals(&wait->parked);
+    wait->file = files_enter(mount, ino);
+    if (!wait->file) {
+        unpark(&wait->parked, false);
         return;
     }
-    written_queue(files_machine(mount), file->written, &visitor->visit);
-    if (atomic_load(&call->interrupted))
-        written_recall(files_machine(mount), &visitor->visit);
+    written_queue(files_machine(mount), wait->file->written, &wait->visit);
+    if (wait->parked.is_interrupted)
+        written_recall(files_machine(mount), &wait->visit);
     files_unlock(mount);
     commits_run(mount);
 }
@@ -64,24 +63,24 @@ void visits_serve(struct mount *mount, bool stopping)
 {
     if (!stopping)
         files_tick(mount);
-    for (bool goes_on = true; goes_on;) {
-        struct visitor *visitor = (struct visitor *)written_next_visit(files_lock(mount), stopping);
-        goes_on = visitor;
-        if (visitor)
-            files_put(mount, visitor->file);
+    for (;;) {
+        const struct visit *visit = written_next_visit(files_lock(mount), stopping);
+        if (visit)
+            files_put(mount, wait_of_visit(visit)->file);
         files_unlock(mount);
         commits_run(mount);
-        if (visitor)
-            end_visit(visitor, stopping);
+        if (!visit)
+            return;
+        unpark(&wait_of_visit(visit)->parked, stopping);
     }
 }
 
 void visits_restore_retries(struct mount *mount)
 {
     for (const struct visit *visit = written_first_visit(files_lock(mount)); visit; visit = visit->next) {
-        const struct call *call = ((const struct visitor *)visit)->call;
-        if (call->retried)
-            retry_found(call->req, call->awaited);
+        const struct rewrite_wait *wait = wait_of_visit(visit);
+        if (wait->terms.retried_id)
+            retry_found(wait->parked.call->req, wait->terms.retried_id);
     }
     files_unlock(mount);
 }

@@ -31,7 +31,6 @@ struct call {
     uint64_t parent;
     char *name;
     int finish_value;
-    bool retried;         /* the kernel repeats the call (retry.h) */
     struct owning owning; /* For a create, the process that owns the new znode. */
     void *arg;            /* Borrowed, for `finish`. */
     struct data *linked;  /* An unnamed file's data when the link was requested. The reference is owned. */
@@ -42,7 +41,6 @@ struct call {
     struct waiter waiter;    /* The commits that the call waits for (ops/commit/commit.h). */
     bool reports_loss;       /* It is a write or an fsync through `handle`, whose failure the program notices. */
     enum pages_fate pages;   /* What a RELEASE has to do about the kernel's pages. */
-    uint64_t began_ms;       /* When it first had to wait for a rewrite (ops/commit/visits.h), or 0. */
 
     uint64_t session;      /* Unless this is 0, the request is refused under any other session. */
     uint64_t claim;        /* What the request prepares or takes (claim.h), or 0. */

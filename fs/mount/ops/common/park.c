@@ -13,10 +13,10 @@ static void interrupt_parked(fuse_req_t req, void *arg)
     if (parked->signals == PARK_KILLABLE && !process_is_interrupted(fuse_req_ctx(req)->pid))
         return;
     parked->is_interrupted = true;
-    writeback_expedite(parked->call->mount->writeback, &parked->alarm);
+    parked->cancel(parked);
 }
 
-static void park_watch_signals(struct parked *parked)
+void park_watch_signals(struct parked *parked)
 {
     if (parked->signals != PARK_UNINTERRUPTIBLE)
         fuse_req_interrupt_func(parked->call->req, interrupt_parked, parked);
@@ -29,7 +29,7 @@ static void park_ignore_signals(struct parked *parked)
         fuse_req_interrupt_func(parked->call->req, NULL, NULL);
 }
 
-static void unpark(struct parked *parked, bool stopping)
+void unpark(struct parked *parked, bool stopping)
 {
     struct call *call = parked->call;
     park_ignore_signals(parked);
@@ -62,10 +62,16 @@ static void ring_parked(struct alarm *alarm, bool stopping)
         unpark(parked, stopping);
 }
 
+static void expedite_alarm(struct parked *parked)
+{
+    writeback_expedite(parked->call->mount->writeback, &parked->alarm);
+}
+
 void park(const struct parked *wait, size_t size)
 {
     struct parked *parked = mem_copy(wait, size);
     parked->alarm.ring = ring_parked;
+    parked->cancel = expedite_alarm;
     park_watch_signals(parked);
     (void)test_condition(parked);
     writeback_set_alarm(parked->call->mount->writeback, &parked->alarm);

@@ -33,8 +33,9 @@ struct parked {
     struct eventcount *event;
     uint64_t deadline_ms; /* UINT64_MAX if there is none. */
     enum park_signals signals;
-    int stop_code;                        /* With ERR_OK, the call goes on although the mount stops. */
-    void (*leave)(struct parked *parked); /* Unless this is NULL, it runs before `finish`, however the wait ends. */
+    int stop_code;                         /* With ERR_OK, the call goes on although the mount stops. */
+    void (*leave)(struct parked *parked);  /* Unless this is NULL, it runs before `finish`, however the wait ends. */
+    void (*cancel)(struct parked *parked); /* See park_watch_signals. */
     _Atomic bool is_interrupted;
 };
 
@@ -42,5 +43,17 @@ struct parked {
 void park(const struct parked *wait, size_t size);
 /* Only passes the call to the thread of writeback.h. Its `stop_code` is ERR_SESSION_EXPIRED. */
 void park_briefly(struct call *call);
+
+/* --- a wait in another module's queue ---
+ *
+ * If the order of the calls matters, a queue decides in place of a condition and a deadline. Its owner allocates the
+ * wait's structure. */
+
+/* Call this before the call is queued. Each interrupt then sets `is_interrupted`, and runs `cancel`, which asks the
+ * queue to give the call up. An interrupt can come too early for that, so test `is_interrupted` once the call is
+ * queued. */
+void park_watch_signals(struct parked *parked);
+/* Ends the wait: runs `finish` in the caller's thread, and frees the call and the wait's structure. */
+void unpark(struct parked *parked, bool stopping);
 
 #endif
