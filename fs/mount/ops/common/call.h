@@ -35,21 +35,15 @@ struct call {
     void *arg;            /* Borrowed, for `finish`. */
     struct data *linked;  /* An unnamed file's data when the link was requested. The reference is owned. */
     void *copy;
-    bool answered;           /* finish has been called */
     struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commits. */
     struct op_unlock unlock; /* The unlock that follows the commits. */
     struct waiter waiter;    /* The commits that the call waits for (ops/commit/commit.h). */
     bool reports_loss;       /* It is a write or an fsync through `handle`, whose failure the program notices. */
     enum pages_fate pages;   /* What a RELEASE has to do about the kernel's pages. */
 
-    uint64_t session;      /* Unless this is 0, the request is refused under any other session. */
-    uint64_t claim;        /* What the request prepares or takes (claim.h), or 0. */
-    struct author author;  /* The author of a commit. For other calls, call_submit names the caller of `req`. */
-    uint64_t submitted_ns; /* When a change was submitted (clock.h), or 0 if the call changes nothing. */
-
-    _Atomic int refs;
-    _Atomic bool interrupted;
-    _Atomic uint64_t ticket;
+    uint64_t session;     /* Unless this is 0, the request is refused under any other session. */
+    uint64_t claim;       /* What the request prepares or takes (claim.h), or 0. */
+    struct author author; /* The author of a commit. For other calls, call_submit names the caller of `req`. */
 };
 
 /* Returns a new, interruptible call; never NULL. */

@@ -23,7 +23,7 @@ void park_watch_signals(struct parked *parked)
 }
 
 /* libfuse waits here for an interrupt_parked that is running. */
-static void park_ignore_signals(struct parked *parked)
+void park_ignore_signals(struct parked *parked)
 {
     if (parked->signals != PARK_UNINTERRUPTIBLE)
         fuse_req_interrupt_func(parked->call->req, NULL, NULL);

@@ -55,5 +55,7 @@ void park_briefly(struct call *call);
 void park_watch_signals(struct parked *parked);
 /* Ends the wait: runs `finish` in the caller's thread, and frees the call and the wait's structure. */
 void unpark(struct parked *parked, bool stopping);
+/* Serves in place of unpark if the wait outlives its `finish`. After this call, no `cancel` runs any more. */
+void park_ignore_signals(struct parked *parked);
 
 #endif
