@@ -64,31 +64,37 @@ bool close_to_open_checks_writer(fuse_req_t req, const struct node_stat *file, i
            access_check(req, file, access_of_flags(flags)) != ERR_OK;
 }
 
-/* Returns whether the sync has brought another mode or owner than those of call->stat, and sets *now. */
-static bool has_other_access(const struct call *call, struct node_stat *now)
+struct open_sync {
+    struct opening opening; /* It comes first, so that `again` can take the call's copy for an opening. */
+    uint64_t id;
+    struct node_stat before; /* Its id is 0 if the rights need no check. */
+};
+
+/* Returns whether the sync has brought another mode or owner than those of `before`, and sets *now. */
+static bool has_other_access(struct mount *mount, const struct node_stat *before, struct node_stat *now)
 {
-    const struct node_stat *before = &call->stat;
-    return before->id && mount_stat(call->mount, before->id, now) == ERR_OK &&
+    return before->id && mount_stat(mount, before->id, now) == ERR_OK &&
            (now->mode != before->mode || now->uid != before->uid || now->gid != before->gid);
 }
 
 /* Returns whether the sync has brought a mode or an owner that forbids the open. The kernel cannot have seen them. */
-static bool has_lost_rights(const struct call *call, const struct opening *opening)
+static bool has_lost_rights(const struct call *call, const struct open_sync *sync)
 {
     struct node_stat now;
-    return has_other_access(call, &now) &&
-           access_allowed(call->req, &now, access_of_flags(opening->fi.flags)) != ERR_OK;
+    return has_other_access(call->mount, &sync->before, &now) &&
+           access_allowed(call->req, &now, access_of_flags(sync->opening.fi.flags)) != ERR_OK;
 }
 
 static void finish_open_sync(struct call *call, const struct result *result)
 {
-    const struct opening *opening = call->copy;
+    const struct open_sync *sync = call->copy;
+    const struct opening *opening = &sync->opening;
     if (result->code != ERR_OK && !close_to_open_gives_up(call->mount, result)) {
         reply_code(call->req, result->code);
     } else if (result->code == ERR_OK && !opening->current && routes_have_moved(call->mount, &opening->trail)) {
-        retry_expect(call->req, call->awaited);
+        retry_expect(call->req, sync->id);
         fuse_reply_err(call->req, ESTALE);
-    } else if (has_lost_rights(call, opening)) {
+    } else if (has_lost_rights(call, sync)) {
         reply_code(call->req, ERR_ACCESS);
     } else {
         call->again(call);
@@ -104,12 +110,11 @@ void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, vo
     opening->current = retry == RETRY_CURRENT || (retry == RETRY_EXPECTED && id == call->mount->root);
     begin_trail(req, &opening->trail);
     end_trail(call->mount, &opening->trail, id);
-    call->copy = mem_copy(opening, sizeof *opening);
-    call->awaited = id;
+    struct open_sync sync = {.opening = *opening, .id = id};
     call->again = again;
     if (!control_is(opening->ino))
-        mount_stat(call->mount, id, &call->stat);
-    call_sync_or_give_up(call);
+        mount_stat(call->mount, id, &sync.before);
+    call_sync_or_give_up(call_with(call, &sync, sizeof sync));
 }
 
 /* --- refusals --- */
@@ -122,15 +127,20 @@ static void repeat_call(fuse_req_t req, uint64_t id)
     fuse_reply_err(req, ESTALE);
 }
 
+struct refusal_sync {
+    struct trail trail;
+    struct node_stat before;
+};
+
 /* After any other error of the sync, the kernel decides by the view's attributes, which is at worst a refusal. */
 static void finish_refusal_sync(struct call *call, const struct result *result)
 {
-    const struct trail *trail = call->copy;
+    const struct refusal_sync *sync = call->copy;
     struct node_stat now;
     close_to_open_gives_up(call->mount, result);
-    if (result->code == ERR_OK && !trail->repeated &&
-        (has_other_access(call, &now) || routes_have_moved(call->mount, trail)))
-        repeat_call(call->req, call->awaited);
+    if (result->code == ERR_OK && !sync->trail.repeated &&
+        (has_other_access(call->mount, &sync->before, &now) || routes_have_moved(call->mount, &sync->trail)))
+        repeat_call(call->req, znode_of(call->mount, call->ino));
     else
         call->again(call);
 }
@@ -189,11 +199,10 @@ bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(str
                               opens != ANSWER_YES || retry_peek(req, id) != RETRY_NONE || has_created(req, id, flags)};
     end_trail(mount, &trail, id);
     struct call *call = call_new(req, finish_refusal_sync);
-    call->copy = mem_copy(&trail, sizeof trail);
-    call->stat = stat;
-    call->awaited = id;
+    const struct refusal_sync sync = {trail, stat};
+    call->ino = inode_of(mount, id);
     call->again = again;
-    call_sync_or_give_up(call);
+    call_sync_or_give_up(call_with(call, &sync, sizeof sync));
     return true;
 }
 

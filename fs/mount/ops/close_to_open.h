@@ -22,7 +22,7 @@ void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, vo
  * not the rights of its caller. With any consistency, a refusal by the view needs one. */
 bool close_to_open_checks_writer(fuse_req_t req, const struct node_stat *file, int flags);
 /* Call this for a GETATTR of the znode `id`. Returns false if the kernel will refuse no open because of outdated
- * attributes. Otherwise it answers the request itself, or syncs and calls `again` with `id` in call->awaited. */
+ * attributes. Otherwise it answers the request itself, or syncs and calls `again` with the inode in call->ino. */
 bool close_to_open_doubts_refusal(fuse_req_t req, uint64_t id, void (*again)(struct call *call));
 /* Takes the result of call_sync_or_give_up. Returns whether there is no leader, and then counts a stale read. */
 bool close_to_open_gives_up(struct mount *mount, const struct result *result);

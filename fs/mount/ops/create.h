@@ -20,6 +20,19 @@ struct making {
     struct trail trail;
 };
 
+/* The `copy` of a call that makes a name. */
+struct creation {
+    uint64_t parent;
+    struct node_stat stat; /* That of the new znode, as far as it is known. */
+    struct result result;  /* It is set once the request has succeeded. */
+    struct data *linked;   /* For a link of an unnamed file, its data at that time. `finish` gives up the reference. */
+    /* These four are for open(O_CREAT). */
+    struct fuse_file_info fi;
+    struct lifetime demanded;
+    bool follows_symlinks, unborn;
+    char template[]; /* The name that the kernel knows, if the tree has another. Otherwise it is empty. */
+};
+
 /* Fills the operation, which borrows from `name` and `making`. On a mount without tokens the whole name is taken
  * literally. */
 int create_prepare(fuse_req_t req, fuse_ino_t parent, const char *name, struct making *making,

@@ -108,7 +108,7 @@ static void open_listed(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
 
 static void open_held(struct call *call)
 {
-    open_listed(call->req, call->fi.fh, &call->fi);
+    open_listed(call->req, call->ino, call->copy);
 }
 
 static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -126,7 +126,7 @@ static void open_names(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 
 static void open_synced(struct call *call)
 {
-    open_names(call->req, call->fi.fh, &call->fi);
+    open_names(call->req, call->ino, call->copy);
 }
 
 static void open_checked(struct call *call)

@@ -10,7 +10,7 @@
 #include "proto/base/memory.h"
 
 /* Returns a call with a copy of the request, because the kernel's request only lends the bytes. */
-static struct call *park_edit(fuse_req_t req, const struct edit_request *request,
+static struct call *edit_call(fuse_req_t req, const struct edit_request *request,
                               void (*finish)(struct call *call, const struct result *result))
 {
     const struct bytes bytes = request->edit.data;
@@ -35,13 +35,13 @@ static void finish_edit_step(struct call *call, const struct result *result)
 /* No change of the tree reports the content, but an open makes the file follow the tree. */
 static void finish_fetch(struct call *call, const struct result *result)
 {
-    struct file *file = files_open(call->mount, call->parent, call->awaited, NULL);
+    struct edit_request *request = call->copy;
+    struct file *file = files_open(call->mount, call->ino, request->id, NULL);
     files_lock(call->mount);
     files_leave(call->mount, file);
     if (result->code != ERR_OK && pause_is_due(call->req, PAUSE_THROUGHOUT)) {
-        struct edit_request *request = call->copy;
         request->step = EDIT_NEEDS_CONTENT;
-        pause_await(park_edit(call->req, request, finish_edit_step), PAUSE_THROUGHOUT);
+        pause_await(edit_call(call->req, request, finish_edit_step), PAUSE_THROUGHOUT);
         return;
     }
     finish_edit_step(call, result);
@@ -78,8 +78,9 @@ static void finish_room(struct call *call, const struct result *result)
 /* Another host may have made room just before, and the mount's replica may lag. */
 static void finish_room_sync(struct call *call, const struct result *result)
 {
+    const struct edit_request *request = call->copy;
     if (result->code == ERR_OK)
-        call_subscribe(park_edit(call->req, call->copy, finish_room), SUBSCRIBE_SUMS, call->awaited);
+        call_subscribe(edit_call(call->req, request, finish_room), SUBSCRIBE_SUMS, request->id);
     else
         finish_room(call, result);
 }
@@ -99,21 +100,21 @@ static bool is_needed(fuse_req_t req, const struct handle *handle, struct edit e
 }
 
 /* Takes over the handle's lock and reference. */
-static void await_step(fuse_req_t req, struct handle *handle, const struct edit_request *request, enum edit_step step)
+static void await_step(fuse_req_t req, struct handle *handle, struct edit_request *request, enum edit_step step)
 {
-    struct call *call = park_edit(req, request,
+    request->id = handle->id;
+    struct call *call = edit_call(req, request,
                                   step == EDIT_NEEDS_CONTENT ? finish_fetch
                                   : step == EDIT_NEEDS_ROOM  ? finish_room_sync
                                                              : finish_edit_step);
-    call->parent = handle->ino;
-    call->awaited = handle->id;
+    call->ino = handle->ino;
     handle_unlock(handle);
     if (step == EDIT_NEEDS_CONTENT)
-        call_subscribe(call, SUBSCRIBE_FETCH, call->awaited);
+        call_subscribe(call, SUBSCRIBE_FETCH, request->id);
     else if (step == EDIT_NEEDS_ROOM)
         call_sync(call);
     else
-        visits_wait(call, call->parent, &(struct visit){.kind = VISIT_RESTARTS}, (struct visit_terms){0});
+        visits_wait(call, call->ino, &(struct visit){.kind = VISIT_RESTARTS}, (struct visit_terms){0});
 }
 
 /* A buffer takes writes during an election. Later in an outage, it would probably be lost with the session. */
@@ -138,7 +139,7 @@ void edit_request_run(fuse_req_t req, struct edit_request *request)
     const enum pause_span span = span_of_edit(handle->mount, request);
     if (!request->fi.writepage && pause_is_due_for(req, handle, span)) {
         handle_unlock(handle);
-        pause_await(park_edit(req, request, finish_edit_step), span);
+        pause_await(edit_call(req, request, finish_edit_step), span);
         return;
     }
     while (request->step != EDIT_IS_READY) {

@@ -18,6 +18,7 @@ struct edit_request {
     struct fuse_file_info fi;
     struct edit edit; /* Its bytes are borrowed. */
     enum edit_step step;
+    uint64_t id; /* The handle's znode when the last wait began. */
     /* Makes the edit and replies. It takes over the handle's lock and reference. */
     void (*make)(fuse_req_t req, struct handle *handle, const struct edit_request *request);
     /* These arguments are for `make`. */

@@ -100,10 +100,15 @@ static void send_lock(struct handle *handle, fuse_req_t req, const struct op_loc
     handle_unref(handle);
 }
 
+static struct call *lock_call(fuse_req_t req, const struct op_lock *op, void (*again)(struct call *call))
+{
+    return call_with(call_new_resuming(req, again), op, sizeof *op);
+}
+
 static void send_after_release(struct call *call)
 {
     handle_relock(handle_ref(call->handle));
-    send_lock(call->handle, call->req, &call->lock);
+    send_lock(call->handle, call->req, call->copy);
 }
 
 /* A request that does not wait must not fail for a lock whose file was closed before. Takes over the handle's lock and
@@ -114,9 +119,8 @@ static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_l
         send_lock(handle, req, op);
         return;
     }
-    struct call *call = call_new_resuming(req, send_after_release);
+    struct call *call = lock_call(req, op, send_after_release);
     call->handle = handle;
-    call->lock = *op;
     mutex_unlock(&handle->lock);
     closing_await_lock(call);
 }
@@ -124,9 +128,10 @@ static void submit_lock(struct handle *handle, fuse_req_t req, const struct op_l
 /* The handle may have moved to another file. */
 static void ask_committed(struct call *call)
 {
+    struct op_lock *op = call->copy;
     handle_relock(handle_ref(call->handle));
-    call->lock.id = call->handle->id;
-    submit_lock(call->handle, call->req, &call->lock);
+    op->id = call->handle->id;
+    submit_lock(call->handle, call->req, op);
 }
 
 /* The path of the open is checked before a lock is taken, because the handle may move to another file. A shared lock
@@ -142,9 +147,8 @@ static void ask_lock(struct handle *handle, fuse_req_t req, const struct op_lock
         submit_lock(handle, req, op);
         return;
     }
-    struct call *call = call_new_resuming(req, ask_committed);
+    struct call *call = lock_call(req, op, ask_committed);
     call->handle = handle;
-    call->lock = *op;
     struct written *written = files_lock(mount);
     if (releases)
         announce_release(written, call);
@@ -173,25 +177,24 @@ static void begin_lock(struct handle *handle, fuse_req_t req, const struct op_lo
         ask_lock(handle, req, op);
         return;
     }
-    struct call *call = call_new_resuming(req, lock_after_pause);
-    call->fi.fh = handle->fh;
-    call->lock = *op;
     handle_unlock(handle);
-    pause_await_as(call, PAUSE_THROUGHOUT, op->wait ? PARK_INTERRUPTIBLE : PARK_KILLABLE);
+    pause_await_as(lock_call(req, op, lock_after_pause), PAUSE_THROUGHOUT,
+                   op->wait ? PARK_INTERRUPTIBLE : PARK_KILLABLE);
 }
 
 static void lock_after_pause(struct call *call)
 {
-    struct handle *handle = handle_of(call->req, &call->fi);
+    struct op_lock *op = call->copy;
+    struct handle *handle = handle_of(call->req, &(struct fuse_file_info){.fh = op->handle});
     if (!handle)
         return;
-    call->lock.id = handle->id;
-    begin_lock(handle, call->req, &call->lock);
+    op->id = handle->id;
+    begin_lock(handle, call->req, op);
 }
 
 static void finish_unlock(struct call *call, const struct result *result)
 {
-    locks_unlock(call->mount->locks, &call->unlock, call->req, result->code);
+    locks_unlock(call->mount->locks, call->copy, call->req, result->code);
 }
 
 /* Commits what was written under the lock before releasing the lock. If that fails, the caller gets the error, and the
@@ -206,9 +209,8 @@ static void unlock(struct handle *handle, fuse_req_t req, const struct op_unlock
         reply_code(req, lost ? ERR_SESSION_EXPIRED : ERR_OK);
         return;
     }
-    struct call *call = call_new(req, finish_unlock);
+    struct call *call = call_with(call_new(req, finish_unlock), op, sizeof *op);
     call->handle = handle;
-    call->unlock = *op;
     call->waiter.final = true;
     mutex_unlock(&handle->lock);
     announce_release(files_lock(call->mount), call);
@@ -299,12 +301,12 @@ static bool find_holder(struct mount *mount, const struct op_lock *op, struct lo
 
 static void finish_getlk(struct call *call, const struct result *result)
 {
+    const struct op_lock *op = call->copy;
     struct lock_info info = {0};
     struct flock lock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
     (void)result; /* Without a quorum, the answer comes from the last known state. */
-    bool unnamed = unnamed_is(call->lock.id);
-    if (unnamed ? unnamed_conflict(call->mount->locks, &call->lock, &info)
-                : find_holder(call->mount, &call->lock, &info)) {
+    bool unnamed = unnamed_is(op->id);
+    if (unnamed ? unnamed_conflict(call->mount->locks, op, &info) : find_holder(call->mount, op, &info)) {
         bool here = unnamed || info.session == atomic_load(&call->mount->own_session);
         lock.l_type = info.exclusive ? F_WRLCK : F_RDLCK;
         lock.l_start = (off_t)info.start;
@@ -320,8 +322,8 @@ void op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct 
     (void)ino;
     if (!handle)
         return;
-    struct call *call = call_new(req, finish_getlk);
-    call->lock = range_of(handle, fi, lock);
+    const struct op_lock op = range_of(handle, fi, lock);
+    struct call *call = call_with(call_new(req, finish_getlk), &op, sizeof op);
     handle_unlock(handle);
     call_sync(call); /* a lock acquired earlier on another host must be visible */
 }

@@ -31,7 +31,6 @@
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/process.h"
-#include "proto/base/memory.h"
 #include "replica/state/access/access.h"
 #include "replica/state/base/acl.h"
 #include "replica/state/principal.h"
@@ -40,9 +39,7 @@
 /* Returns a call that carries the opening to the next step. */
 static struct call *carry(struct call *call, const struct opening *opening)
 {
-    call->fi = opening->fi;
-    call->copy = mem_copy(opening, sizeof *opening);
-    return call;
+    return call_with(call, opening, sizeof *opening);
 }
 
 static uint64_t znode_to_open(const struct mount *mount, fuse_ino_t ino)
@@ -63,12 +60,13 @@ static bool outlasts_error(fuse_req_t req, struct opening *opening, int code)
 
 static void reply_opened(struct call *call, const struct result *result)
 {
+    const struct fuse_file_info *fi = call->copy;
     const int code = result->code;
     if (code != ERR_OK) {
-        io_close(call->mount, call->fi.fh);
+        io_close(call->mount, fi->fh);
         reply_code(call->req, code);
-    } else if (fuse_reply_open(call->req, &call->fi)) {
-        io_close(call->mount, call->fi.fh);
+    } else if (fuse_reply_open(call->req, fi)) {
+        io_close(call->mount, fi->fh);
     }
 }
 
@@ -96,7 +94,7 @@ static void open_now(fuse_req_t req, struct opening *opening)
     else if (code != ERR_OK)
         reply_inode_code(req, code);
     else if (mount->writes_through && (fi->flags & O_TRUNC))
-        commit_through(call_opening(call_new(req, reply_opened), fi->fh, fi), fi->fh);
+        commit_through(call_with(call_new(req, reply_opened), fi, sizeof *fi), fi->fh);
     else if (fuse_reply_open(req, fi))
         io_close(mount, fi->fh);
 }
@@ -292,10 +290,12 @@ static void check_path(fuse_req_t req, struct opening *opening)
     const bool doubted = is_in_doubt(req, opening, &file);
     if (doubted && !close_to_open_checks_writer(req, &file, opening->fi.flags) && is_ordinary(req, opening, &file))
         opening->origin = find_origin(req, opening, &file);
-    if (doubted && !opening->origin)
-        call_sync(carry(call_new(req, finish_round_trip), opening));
-    else
+    if (!doubted || opening->origin)
         open_with_sums(req, opening);
+    else if ((opening->fi.flags & O_ACCMODE) == O_RDONLY)
+        call_sync(carry(call_new(req, finish_round_trip), opening));
+    else /* Without a majority, an open for writing gets EROFS, as a change does. */
+        call_sync_or_give_up(carry(call_new(req, finish_round_trip), opening));
 }
 
 static void open_to_write(fuse_req_t req, struct opening *opening)
@@ -377,8 +377,9 @@ static bool handle_outage(fuse_req_t req, struct opening *opening)
 static void finish_ask(void *arg, const struct message_status *status)
 {
     struct call *call = arg;
-    struct data *text = control_asked(call->mount, control_kind(call->fi.fh), status);
-    struct handle *handle = handle_new(call->mount, call->fi.fh, false);
+    struct fuse_file_info *fi = call->copy;
+    struct data *text = control_asked(call->mount, control_kind(call->ino), status);
+    struct handle *handle = handle_new(call->mount, call->ino, false);
     if (handle) {
         handle->mode.reads = true;
         (void)handle_open(handle, text, &(struct visit){0});
@@ -387,10 +388,10 @@ static void finish_ask(void *arg, const struct message_status *status)
     if (!handle) {
         reply_code(call->req, ERR_TOO_MANY);
     } else {
-        call->fi.fh = handle->fh;
-        call->fi.direct_io = 1;
-        if (fuse_reply_open(call->req, &call->fi))
-            io_close(call->mount, call->fi.fh);
+        fi->fh = handle->fh;
+        fi->direct_io = 1;
+        if (fuse_reply_open(call->req, fi))
+            io_close(call->mount, fi->fh);
     }
     call_free(call);
 }

@@ -152,11 +152,6 @@ static int write_bytes(struct handle *handle, fuse_req_t req, bool is_page, uint
     return code == ERR_OK && !handle_has_data(handle) ? check_text(handle) : code;
 }
 
-static void finish_synced(struct call *call, const struct result *result)
-{
-    reply_written(call->req, result->code, (size_t)call->finish_value);
-}
-
 static void note_if_log(struct handle *handle, pid_t tid)
 {
     struct mount *mount = handle->mount;
@@ -182,9 +177,7 @@ static void write_in_place(struct handle *handle, fuse_req_t req, const struct f
         note_if_log(handle, fuse_req_ctx(req)->pid);
     const int code = write_bytes(handle, req, fi->writepage, offset, bytes);
     if (code == ERR_OK && synced) {
-        struct call *call = call_new(req, finish_synced);
-        call->finish_value = (int)bytes.len;
-        commit_handle(handle, call);
+        commit_write(handle, req, bytes.len);
         return;
     }
     handle_unlock(handle);

@@ -215,7 +215,7 @@ static void finish_control(struct call *call, const struct result *result)
     if (result->code != ERR_OK)
         reply_inode_code(call->req, result->code);
     else
-        reply_attr(call->req, call->fi.fh);
+        reply_attr(call->req, call->ino);
 }
 
 static void finish_own_data(fuse_req_t req, const struct node_change *change, int code)
@@ -272,7 +272,7 @@ static void set_control(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int t
         return;
     }
     struct call *call = call_new(req, finish_control);
-    call->fi.fh = ino;
+    call->ino = ino;
     call_submit(call, &request);
 }
 
@@ -281,7 +281,7 @@ static void reply_resized(struct call *call, const struct result *result)
     if (result->code != ERR_OK)
         reply_code(call->req, result->code);
     else
-        reply_attr(call->req, call->fi.fh);
+        reply_attr(call->req, call->ino);
 }
 
 enum {

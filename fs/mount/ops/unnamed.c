@@ -90,14 +90,16 @@ static void write_rest(fuse_req_t req, uint64_t id, const struct data *last)
 static void finish_naming(struct call *call, const struct result *result)
 {
     struct mount *mount = call->mount;
-    const fuse_ino_t ino = call->fi.fh;
+    const struct creation *made = call->copy;
+    const fuse_ino_t ino = call->ino;
     struct data *last = NULL;
     if (result->code == ERR_OK && unnamed_name(mount->locks, ino, result->id, &last)) {
         inodes_set_named(mount->inodes, ino, result->id);
-        if (last != call->linked)
+        if (last != made->linked)
             write_rest(call->req, result->id, last);
     }
     data_unref(last);
+    data_unref(made->linked);
     create_finish(call, result);
 }
 
@@ -135,7 +137,7 @@ static void submit_naming(struct call *call, const struct trail *trail, const st
 {
     struct node_stat stat;
     struct xattrs xattrs;
-    inode_xattrs(call->mount, call->fi.fh, &stat, &xattrs);
+    inode_xattrs(call->mount, call->ino, &stat, &xattrs);
     struct request *ops = mem_alloc((2 + count_xattrs(xattrs.packed)) * sizeof *ops);
     size_t count = describe(create, attr, xattrs.packed, ops);
     path_check_submit(call, trail, ops, count);
@@ -150,8 +152,8 @@ static bool is_named_already(fuse_req_t req, fuse_ino_t ino)
     struct result result;
     if (!request_resumed(mount_of(req), request_unique(), &result))
         return false;
-    struct call *call = call_new(req, finish_naming);
-    call->fi.fh = ino;
+    struct call *call = create_call(req, "", &(struct making){0}, &(struct op_create){0}, finish_naming);
+    call->ino = ino;
     call_submit(call, &(struct request){.kind = OP_MULTI});
     return true;
 }
@@ -181,8 +183,9 @@ void unnamed_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char 
         create.uid = attr.st_uid;
         create.gid = attr.st_gid;
         struct call *call = create_call(req, name, &making, &create, finish_naming);
-        call->fi.fh = ino;
-        call->linked = data;
+        call->ino = ino;
+        struct creation *made = call->copy;
+        made->linked = data;
         submit_naming(call, &making.trail, &create, &attr);
     }
     free(bytes);

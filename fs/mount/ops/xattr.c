@@ -22,6 +22,7 @@
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/versions/versions.h"
+#include "proto/base/memory.h"
 
 #define USER    "user."
 #define VIRTUAL "user.pact."
@@ -148,9 +149,15 @@ static void read_xattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t 
     cache_end_read(mount->cache);
 }
 
+struct xattr_request {
+    size_t size;
+    char name[];
+};
+
 static void read_xattr_held(struct call *call)
 {
-    read_xattr(call->req, call->parent, call->name, (size_t)call->finish_value);
+    const struct xattr_request *request = call->copy;
+    read_xattr(call->req, call->ino, request->name, request->size);
 }
 
 /* A directory's versions change with its names, so the view must have the names first. */
@@ -176,9 +183,11 @@ void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
         return;
     }
     struct call *call = subscribe_call(req, read_xattr_held);
-    call->parent = ino;
-    call->finish_value = (int)size;
-    call_set_name(call, name);
+    const size_t name_size = strlen(name) + 1;
+    struct xattr_request *request = call->copy = mem_alloc(sizeof *request + name_size);
+    request->size = size;
+    memcpy(request->name, name, name_size);
+    call->ino = ino;
     subscribe_submit(call, id, NEED_NAMES);
 }
 

@@ -119,7 +119,8 @@ static void submit_data(struct call *call, uint64_t id, const struct committer *
         ops.write.write.end == WRITE_STAYS_OPEN && ops.write.write.count && closes_take(mount->closes, id);
     if (commit->reopens)
         ops.write.write.end = WRITE_REOPENS;
-    if (call->req && !call->finish_value && committer->voider && committer->voider == fuse_req_ctx(call->req)->pid)
+    const bool follows_write = commit->sponsor && call_of(commit->sponsor)->purpose != COMMIT_TO_WRITE;
+    if (follows_write && committer->voider && committer->voider == fuse_req_ctx(call->req)->pid)
         cache_written(mount->cache, id);
     if (committer->checks) {
         origin_commit(call, &ops, !commit->has_content, commit->alone);
@@ -171,7 +172,6 @@ static void submit_commit(struct mount *mount, const struct written_commit *comm
         const struct call *sponsor = call_of(commit->sponsor);
         call->req = sponsor->req;
         call->unique = sponsor->unique;
-        call->finish_value = sponsor->finish_value;
         call->interruptible = commit->only_appends;
     }
     files_unlock(mount);
@@ -191,7 +191,7 @@ static void resume_committed(struct call *call, const struct result *result)
 
 static void answer_call(struct call *call)
 {
-    if (call->reports_loss && call->waiter.code != ERR_OK) {
+    if (call->purpose != COMMIT_TO_PROCEED && call->waiter.code != ERR_OK) {
         files_lock(call->mount);
         (void)written_take_untold(call->handle->descriptor);
         files_unlock(call->mount);
@@ -263,32 +263,44 @@ bool commit_resumed(struct handle *handle)
     return true;
 }
 
-static void await_through(struct handle *handle, struct call *call)
+static void await_through(struct handle *handle, struct call *call, enum commit_purpose purpose)
 {
     call->handle = handle;
-    call->reports_loss = true;
+    call->purpose = purpose;
     mutex_unlock(&handle->lock);
     commits_await(call);
 }
 
-void commit_handle(struct handle *handle, struct call *call)
+/* Commits what was written through the locked handle, and gives the call its lock and reference. */
+static void commit_handle(struct handle *handle, struct call *call, enum commit_purpose purpose)
 {
     struct written *written = files_lock(handle->mount);
     call->waiter = (struct waiter){.final = true, .code = written_report(written, handle->descriptor)};
     written_sync(written, handle->descriptor, NULL, &call->waiter);
-    await_through(handle, call);
+    await_through(handle, call, purpose);
 }
 
 void commit_through(struct call *call, uint64_t fh)
 {
     struct handle *handle = call->mount->writes_through ? handle_lock(call->mount, fh) : NULL;
     if (handle && handle_has_data(handle)) {
-        commit_handle(handle, call);
+        commit_handle(handle, call, COMMIT_TO_SYNC);
         return;
     }
     if (handle)
         handle_unlock(handle);
     answer_call(call);
+}
+
+static void finish_synced_write(struct call *call, const struct result *result)
+{
+    const size_t *len = call->copy;
+    reply_written(call->req, result->code, *len);
+}
+
+void commit_write(struct handle *handle, fuse_req_t req, size_t len)
+{
+    commit_handle(handle, call_with(call_new(req, finish_synced_write), &len, sizeof len), COMMIT_TO_WRITE);
 }
 
 static void finish_append(struct call *call, const struct result *result)
@@ -302,7 +314,6 @@ void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes)
     const struct actor actor = handle_actor(handle, req, false, &size);
     struct call *call = call_new(req, finish_append);
     call->copy = mem_copy(bytes.at, bytes.len);
-    call->finish_value = (int)bytes.len;
     call->waiter = (struct waiter){.append = {call->copy, bytes.len}, .code = fence_check(req)};
     if (call->waiter.code == ERR_OK)
         call->waiter.code = handle_may_write(handle, size, size + bytes.len, bytes.len);
@@ -311,7 +322,7 @@ void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes)
         call->waiter.code = written_report(written, handle->descriptor);
     if (call->waiter.code == ERR_OK && bytes.len)
         written_append(written, handle->descriptor, &actor, &call->waiter);
-    await_through(handle, call);
+    await_through(handle, call, COMMIT_TO_WRITE);
 }
 
 /* Returns `code`, or else a loss in the file that no write or fsync has reported. The caller holds the lock of the
@@ -381,7 +392,7 @@ static void sync_file(fuse_req_t req, const struct fuse_file_info *fi)
     if (!written_wait(&call->waiter))
         call->waiter.code = result_of_fsync(handle, call->waiter.code);
     if (written_wait(&call->waiter) || call->waiter.code != ERR_OK) {
-        await_through(handle, call);
+        await_through(handle, call, COMMIT_TO_SYNC);
         return;
     }
     files_unlock(handle->mount);

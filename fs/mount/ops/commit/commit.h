@@ -21,8 +21,9 @@ void commits_park(struct call *call);
  * and the repetition would find nothing to wait for. */
 int commits_code_for_path(int code);
 
-/* Commits what was written through the locked handle, and gives the call its lock and reference. */
-void commit_handle(struct handle *handle, struct call *call);
+/* Commits what was written through the handle, and then replies to a write of `len` bytes. Takes over the handle's lock
+ * and reference. */
+void commit_write(struct handle *handle, fuse_req_t req, size_t len);
 /* With commit=0, commits what was written through `fh`; otherwise it commits nothing. Then it runs the call's `finish`.
  * Takes over the call. */
 void commit_through(struct call *call, uint64_t fh);

@@ -202,12 +202,18 @@ static void leave_loss_at_path(const struct handle *handle)
     files_unlock(mount);
 }
 
+struct flush_request {
+    uint64_t lock_owner;
+    bool unlocks; /* The close releases POSIX locks. */
+};
+
 /* A check of the path that gets no answer loses nothing, so only an unlock fails with the waiter's error. */
 static void finish_flush(struct call *call, const struct result *result)
 {
+    const struct flush_request *request = call->copy;
     struct handle *handle = call->handle;
     struct page_work work = {
-        .handle = handle, .flush = call->req, .unique = call->unique, .lock_owner = call->fi.lock_owner};
+        .handle = handle, .flush = call->req, .unique = call->unique, .lock_owner = request->lock_owner};
     handle_relock(handle);
     if (call->waiter.closes) /* This precedes the reply, and so the writer's next change. */
         close_report(handle);
@@ -216,7 +222,7 @@ static void finish_flush(struct call *call, const struct result *result)
     if (code != ERR_OK)
         leave_loss_at_path(handle);
     mutex_unlock(&handle->lock);
-    work.code = code || !call->unlock.id ? code : result->code;
+    work.code = code || !request->unlocks ? code : result->code;
     if (!begin_page_work(work))
         locks_flush(handle, work.lock_owner, call->req, work.code);
 }
@@ -236,10 +242,9 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
                           .is_locked = handle_is_marked(handle, HANDOVER_LOCKED)};
     const bool needs_process = tid != handle->mode.opener && (handle->mode.writes || flush.unlocks || flush.is_locked);
     flush.family = family_of_thread(needs_process ? process_of(tid) : tid);
-    struct call *call = call_new(req, finish_flush);
+    const struct flush_request request = {fi->lock_owner, flush.unlocks};
+    struct call *call = call_with(call_new(req, finish_flush), &request, sizeof request);
     call->handle = handle;
-    call->fi = *fi;
-    call->unlock.id = flush.unlocks ? handle->id : 0;
     struct written *written = files_lock(mount);
     for (enum question question; (question = written_flush(written, handle->descriptor, &flush, &call->waiter));)
         answer_question(handle, question, &flush, tid);
@@ -255,10 +260,11 @@ void op_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 static void finish_release(struct call *call, const struct result *result)
 {
     struct mount *mount = call->mount;
+    const enum pages_fate *fate = call->copy;
     struct handle *handle = handle_ref(call->handle);
     struct ghosts *ghosts = atomic_load(&mount->ghosts);
     (void)result;
-    (void)begin_page_work((struct page_work){.handle = handle, .fate = call->pages});
+    (void)begin_page_work((struct page_work){.handle = handle, .fate = *fate});
     locks_release(mount->locks, handle);
     if (handle_is_marked(handle, HANDOVER_KEEPS))
         owners_stop_keeping(mount, handle->fh);
@@ -281,8 +287,9 @@ void op_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     commit_resumed(handle);
     struct call *call = call_new(req, finish_release);
     call->handle = handle;
-    call->pages = written_release(files_lock(call->mount), handle->descriptor,
-                                  handle_is_marked(handle, HANDOVER_LOCKED), &call->waiter);
+    enum pages_fate *fate = call->copy = mem_alloc(sizeof *fate);
+    *fate = written_release(files_lock(call->mount), handle->descriptor, handle_is_marked(handle, HANDOVER_LOCKED),
+                            &call->waiter);
     mutex_unlock(&handle->lock);
     commits_await(call);
 }

@@ -1,8 +1,6 @@
 #include "fs/mount/ops/common/call.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/cache/read_ahead.h"
@@ -49,14 +47,8 @@ struct call *call_with(struct call *call, const void *state, size_t size)
 
 struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi)
 {
-    call->fi = *fi;
-    call->fi.fh = ino;
-    return call;
-}
-
-void call_set_name(struct call *call, const char *name)
-{
-    call->name = mem_text(name);
+    call->ino = ino;
+    return call_with(call, fi, sizeof *fi);
 }
 
 void call_finish(struct call *call, const struct result *result)
@@ -77,9 +69,7 @@ void call_drop_handle(struct call *call)
 void call_free(struct call *call)
 {
     call_drop_handle(call);
-    data_unref(call->linked);
     free(call->copy);
-    free(call->name);
     free(call);
 }
 
@@ -98,13 +88,11 @@ void call_subscribe(struct call *call, enum subscription_kind kind, uint64_t id)
         read_ahead_missed(mount, id);
 }
 
-/* A sync only reads, so it times out without a majority. EROFS is for changes, such as an open for writing. */
+/* A sync only reads, so it times out without a majority. EROFS is for changes. */
 static void synced(void *arg, const struct result *result)
 {
-    const struct call *call = arg;
-    const bool reads = (call->fi.flags & O_ACCMODE) == O_RDONLY;
     const struct result timed_out = {.code = ERR_OUTCOME_UNKNOWN};
-    answer_waiting(arg, reads && result->code == ERR_NO_QUORUM ? &timed_out : result);
+    answer_waiting(arg, result->code == ERR_NO_QUORUM ? &timed_out : result);
 }
 
 void call_sync(struct call *call)

@@ -1,5 +1,7 @@
-/* call.h - a kernel request that waits for the client thread. A handler submits it, and `finish` answers it in the
- * client thread once the tree shows the result. */
+/* call.h - a kernel request that its handler cannot answer at once.
+ *
+ * A call has what every wait needs: the request, the function that continues it, and that function's arguments. It
+ * waits for the client thread (below), for commits (ops/commit/commit.h), or is parked (park.h). */
 #ifndef PACT_CALL_H
 #define PACT_CALL_H
 
@@ -9,41 +11,45 @@
 
 struct handle;
 
+/* Why a call waits for commits. */
+enum commit_purpose {
+    COMMIT_TO_PROCEED, /* The commits only have to come before the call. */
+    COMMIT_TO_SYNC,    /* The call reports the fate of its handle's writes, so the program notices a loss. */
+    COMMIT_TO_WRITE,   /* Like COMMIT_TO_SYNC, and the call is a WRITE. */
+};
+
 struct call {
     struct mount *mount;
     fuse_req_t req;  /* NULL for a call that the mount makes on its own. */
     uint64_t unique; /* The kernel's number for the request, or 0 if the call was made outside a handler. */
-    /* Replies, and must not wait. It runs in the client thread, or in the handler's if the request is refused at
-     * once. */
+
+    /* Replies or begins the next wait, and must not block. It runs in the thread that ends the wait, which may be the
+     * handler's. */
     void (*finish)(struct call *call, const struct result *result);
-    /* Unless it is NULL, this gets the result's znode if the request succeeds after the call has timed out. */
-    void (*late)(struct mount *mount, uint64_t id);
-    void (*again)(struct call *call); /* Continues the call once what it waited for is there (subscribe.h). */
-    uint64_t awaited;                 /* The znode that it waits for, or 0. */
-    bool interruptible;               /* A fatal signal or Ctrl-C withdraws the request as long as it is unsent. */
-    bool is_patient;                  /* See client_terms. A commit is always patient. */
-    bool is_commit;                   /* The fence has judged its writers, and does not judge the caller of `req`. */
+    void (*again)(struct call *call); /* What `finish` runs after a success, if several handlers share that `finish`. */
 
-    /* The fields below are for `finish`. `name` and `copy` are freed with the call. */
+    /* These are the arguments of those two functions. */
+    fuse_ino_t ino;        /* The inode that the request concerns. */
     struct handle *handle; /* The call has a reference, unless this is NULL. */
-    struct fuse_file_info fi;
-    struct node_stat stat; /* The stat of the affected znode, as far as it is known beforehand. */
-    uint64_t parent;
-    char *name;
-    int finish_value;
-    struct owning owning; /* For a create, the process that owns the new znode. */
-    void *arg;            /* Borrowed, for `finish`. */
-    struct data *linked;  /* An unnamed file's data when the link was requested. The reference is owned. */
-    void *copy;
-    struct op_lock lock;     /* The lock that F_GETLK tests, or that waits for commits. */
-    struct op_unlock unlock; /* The unlock that follows the commits. */
-    struct waiter waiter;    /* The commits that the call waits for (ops/commit/commit.h). */
-    bool reports_loss;       /* It is a write or an fsync through `handle`, whose failure the program notices. */
-    enum pages_fate pages;   /* What a RELEASE has to do about the kernel's pages. */
+    void *copy;            /* Further arguments, whose type the handler knows. They are freed with the call. */
+    void *arg;             /* An object that outlives the call. */
 
+    /* These are the terms of call_submit. */
+    bool interruptible;   /* A fatal signal or Ctrl-C withdraws the request as long as it is unsent. */
+    bool is_patient;      /* See client_terms. A commit is always patient. */
+    bool is_commit;       /* The fence has judged its writers, and does not judge the caller of `req`. */
     uint64_t session;     /* Unless this is 0, the request is refused under any other session. */
     uint64_t claim;       /* What the request prepares or takes (claim.h), or 0. */
     struct author author; /* The author of a commit. For other calls, call_submit names the caller of `req`. */
+    struct owning owning; /* For a create, the process that owns the new znode. */
+    /* Unless it is NULL, this gets the result's znode if the request succeeds after the call has timed out. */
+    void (*late)(struct mount *mount, uint64_t id);
+
+    uint64_t subscribed; /* The znode that subscribe_submit has asked for, or 0. */
+
+    /* These two belong to ops/commit/commit.h. */
+    struct waiter waiter;
+    enum commit_purpose purpose;
 };
 
 /* Returns a new, interruptible call; never NULL. */
@@ -52,11 +58,10 @@ struct call *call_new(fuse_req_t req, void (*finish)(struct call *call, const st
 struct call *call_new_resuming(fuse_req_t req, void (*again)(struct call *call));
 /* Returns a new call that the mount makes on its own, without a kernel request. */
 struct call *call_new_own(struct mount *mount, void (*finish)(struct call *call, const struct result *result));
-/* Notes what the call is to open, and returns it. Until there is a handle, its fi.fh is the inode. */
+/* Gives the call an inode, and a copy of `fi` as its `copy`. Returns the call. */
 struct call *call_opening(struct call *call, fuse_ino_t ino, const struct fuse_file_info *fi);
-/* Gives the call a copy of its handler's state, and returns the call. */
+/* Sets the call's `copy`, and returns the call. */
 struct call *call_with(struct call *call, const void *state, size_t size);
-void call_set_name(struct call *call, const char *name);
 void call_finish(struct call *call, const struct result *result); /* Runs `finish` under the call's `unique`. */
 void call_drop_handle(struct call *call);                         /* Gives up the reference before call_free does. */
 void call_free(struct call *call);                                /* Frees a call that was not submitted. */

@@ -84,10 +84,10 @@ void path_check_submit(struct call *call, const struct trail *trail, const struc
     free(all);
 }
 
-bool path_check_failed(const struct call *call, const struct result *result)
+bool path_check_failed(fuse_req_t req, uint64_t directory, const struct result *result)
 {
     if (result->code == ERR_BAD_VERSION)
-        send_back(call->req, call->parent);
+        send_back(req, directory);
     return result->code == ERR_BAD_VERSION;
 }
 

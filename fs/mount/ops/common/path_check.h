@@ -17,11 +17,11 @@ bool path_check_is_in_doubt(struct mount *mount, const struct trail *trail);
 bool path_check_begin(fuse_req_t req, fuse_ino_t parent, struct trail *trail);
 /* Does the same for a call that has two directories. */
 bool path_check_begin_move(fuse_req_t req, fuse_ino_t parent, fuse_ino_t to_parent, struct trail *trail);
-/* Works like call_submit for one transaction of the checks and `ops`. call->parent must be the directory. Call it
- * outside the gate. */
+/* Works like call_submit for one transaction of the checks and `ops`. Call it outside the gate. */
 void path_check_submit(struct call *call, const struct trail *trail, const struct request *ops, size_t count);
-/* Returns whether a check has failed. If so, it has answered the call. The call's `finish` begins with this. */
-bool path_check_failed(const struct call *call, const struct result *result);
+/* Returns whether a check has failed. If so, it has answered the call. The call's `finish` begins with this.
+ * `directory` is the znode in which the call changes a name. */
+bool path_check_failed(fuse_req_t req, uint64_t directory, const struct result *result);
 /* Returns whether a call may proceed although its path check has failed. This applies only to a call that the kernel
  * will not repeat, whose ESTALE would reach the process. The call may proceed if this host made the move, or if the
  * caller's working directory has probably moved along. Call this in the client thread. */

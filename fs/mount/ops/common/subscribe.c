@@ -25,7 +25,7 @@ static void finish_subscription(struct call *call, const struct result *result)
     if (result->code == ERR_OK) {
         call->again(call);
     } else if (result->code == ERR_OUTCOME_UNKNOWN && path_units_is_systemd(fuse_req_ctx(call->req)->pid)) {
-        path_units_refused(call->mount, call->awaited);
+        path_units_refused(call->mount, call->subscribed);
         reply_code(call->req, ERR_NO_NODE);
     } else {
         reply_code(call->req, result->code);
@@ -60,7 +60,7 @@ struct call *subscribe_call(fuse_req_t req, void (*again)(struct call *call))
 
 void subscribe_submit(struct call *call, uint64_t id, enum need need)
 {
-    call->awaited = id;
+    call->subscribed = id;
     if (call->finish == finish_subscription && need != NEED_NAMES)
         call->finish = need == NEED_ATTRIBUTES ? finish_attributes : finish_refresh;
     call_subscribe(call, needs_names(need) ? SUBSCRIBE_NAMES : SUBSCRIBE_SUMS, id);

@@ -207,7 +207,7 @@ static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 static void open_txn_after_pause(struct call *call)
 {
-    open_txn(call->req, call->fi.fh, &call->fi);
+    open_txn(call->req, call->ino, call->copy);
 }
 
 static void write_txn(fuse_req_t req, fuse_ino_t ino, const char *at, size_t len, off_t offset,

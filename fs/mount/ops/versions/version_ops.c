@@ -115,7 +115,7 @@ static void look_up_listed(fuse_req_t req, uint64_t parent, const char *name)
 
 static void look_up_subscribed(struct call *call)
 {
-    look_up_listed(call->req, call->parent, call->name);
+    look_up_listed(call->req, call->subscribed, call->copy);
 }
 
 static void look_up_name(fuse_req_t req, uint64_t parent, const char *name)
@@ -126,10 +126,8 @@ static void look_up_name(fuse_req_t req, uint64_t parent, const char *name)
     } else if (!view_lacks(mount_of(req), parent, NEED_NAMES)) {
         look_up_listed(req, parent, name);
     } else {
-        struct call *call = subscribe_call(req, look_up_subscribed);
-        call->parent = parent;
-        call_set_name(call, name);
-        subscribe_submit(call, parent, NEED_NAMES);
+        subscribe_submit(call_with(subscribe_call(req, look_up_subscribed), name, strlen(name) + 1), parent,
+                         NEED_NAMES);
     }
 }
 
@@ -236,7 +234,7 @@ static void reply_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
 
 static void reply_subscribed_attr(struct call *call)
 {
-    reply_unversioned_attr(call->req, call->parent);
+    reply_unversioned_attr(call->req, call->ino);
 }
 
 static void get_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
@@ -246,7 +244,7 @@ static void get_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
         reply_unversioned_attr(req, ino);
     } else {
         struct call *call = subscribe_call(req, reply_subscribed_attr);
-        call->parent = ino;
+        call->ino = ino;
         subscribe_submit(call, znode_of(mount, ino), NEED_ATTRIBUTES);
     }
 }
@@ -354,7 +352,7 @@ static void refuse_write(fuse_req_t req, fuse_ino_t ino, const char *at, size_t 
 
 static void reply_synced(struct call *call, const struct result *result)
 {
-    versions_end_sync(call->mount->versions, call->parent);
+    versions_end_sync(call->mount->versions, znode_of(call->mount, call->ino));
     call_reply_code(call, result);
 }
 
@@ -366,8 +364,8 @@ static void sync_any_directory(fuse_req_t req, fuse_ino_t ino, int datasync, str
         return;
     }
     struct call *call = call_new(req, reply_synced);
-    call->parent = znode_of(call->mount, ino);
-    versions_begin_sync(call->mount->versions, call->parent);
+    call->ino = ino;
+    versions_begin_sync(call->mount->versions, znode_of(call->mount, call->ino));
     call_sync(call);
 }
 
