@@ -1,9 +1,10 @@
 #include "fs/mount/base/expiry.h"
 
+#include <assert.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/notifier.h"
@@ -17,6 +18,11 @@ struct name {
     struct name *next;
 };
 
+struct obstacle {
+    uint64_t directory;
+    struct obstacle *next;
+};
+
 struct expiry {
     expiry_sender *send;
     struct mount *mount; /* A thread that is left behind must not use it. */
@@ -24,12 +30,13 @@ struct expiry {
     uint64_t root;
     bool background;
     pthread_t thread;
-    _Atomic uint64_t directory; /* The parent of the name that is being sent, or 0. */
 
     struct mutex lock;
     pthread_cond_t work, progress; /* CLOCK_MONOTONIC */
     struct name *list, **tail;
     uint64_t added, sent; /* These count names. */
+    uint64_t directory;   /* The parent of the name that is being sent, or 0. */
+    struct obstacle *obstacles;
     bool running, stopping;
 };
 
@@ -43,6 +50,20 @@ static void free_names(struct name *list)
     }
 }
 
+/* The caller holds the lock. */
+static struct obstacle *find_obstacle(const struct expiry *expiry, uint64_t directory)
+{
+    struct obstacle *obstacle;
+    LL_SEARCH_SCALAR(expiry->obstacles, obstacle, directory, directory);
+    return obstacle;
+}
+
+/* The caller holds the lock. */
+static bool is_obstructed(const struct expiry *expiry)
+{
+    return find_obstacle(expiry, expiry->directory);
+}
+
 /* The caller holds the lock, which is released meanwhile. */
 static void send_queued(struct expiry *expiry)
 {
@@ -50,15 +71,17 @@ static void send_queued(struct expiry *expiry)
     const uint64_t added = expiry->added;
     expiry->list = NULL;
     expiry->tail = &expiry->list;
-    mutex_unlock(&expiry->lock);
     for (const struct name *name = list; name; name = name->next) {
-        atomic_store(&expiry->directory, name->parent);
+        expiry->directory = name->parent;
+        if (is_obstructed(expiry))
+            pthread_cond_broadcast(&expiry->progress);
+        mutex_unlock(&expiry->lock);
         expiry->send(expiry->session, name->parent == expiry->root ? FUSE_ROOT_ID : name->parent, name->name,
                      strlen(name->name));
+        mutex_lock(&expiry->lock);
     }
-    atomic_store(&expiry->directory, 0);
     free_names(list);
-    mutex_lock(&expiry->lock);
+    expiry->directory = 0;
     expiry->sent = added;
     pthread_cond_broadcast(&expiry->progress);
     if (!expiry->stopping)
@@ -128,6 +151,10 @@ void expiry_free(struct expiry *expiry)
     if (!end_expiry_thread(expiry)) /* The thread goes with the process, and so does what it uses. */
         return;
     free_names(expiry->list);
+    for (struct obstacle *obstacle = expiry->obstacles, *next; obstacle; obstacle = next) {
+        next = obstacle->next;
+        free(obstacle);
+    }
     pthread_cond_destroy(&expiry->work);
     pthread_cond_destroy(&expiry->progress);
     mutex_destroy(&expiry->lock);
@@ -155,19 +182,36 @@ uint64_t expiry_sent(struct expiry *expiry)
     return sent;
 }
 
-uint64_t expiry_directory(const struct expiry *expiry)
+void expiry_add_obstacle(struct expiry *expiry, uint64_t directory)
 {
-    return atomic_load(&expiry->directory);
+    struct obstacle *obstacle = mem_new(sizeof *obstacle);
+    obstacle->directory = directory;
+    mutex_lock(&expiry->lock);
+    LL_PREPEND(expiry->obstacles, obstacle);
+    pthread_cond_broadcast(&expiry->progress);
+    mutex_unlock(&expiry->lock);
 }
 
-bool expiry_wait(struct expiry *expiry, uint64_t ms)
+void expiry_remove_obstacle(struct expiry *expiry, uint64_t directory)
+{
+    mutex_lock(&expiry->lock);
+    struct obstacle *obstacle = find_obstacle(expiry, directory);
+    assert(obstacle);
+    LL_DELETE(expiry->obstacles, obstacle);
+    mutex_unlock(&expiry->lock);
+    free(obstacle);
+}
+
+enum expiry_outcome expiry_wait(struct expiry *expiry, uint64_t ticket, uint64_t ms)
 {
     const struct timespec until = clock_at_ms(clock_ms() + ms);
     mutex_lock(&expiry->lock);
-    const uint64_t added = expiry->added;
-    while (expiry->running && expiry->sent < added && !mutex_wait(&expiry->lock, &expiry->progress, &until))
+    while (expiry->running && expiry->sent < ticket && !is_obstructed(expiry) &&
+           !mutex_wait(&expiry->lock, &expiry->progress, &until))
         ;
-    const bool sent = expiry->sent >= added;
+    const enum expiry_outcome outcome = expiry->sent >= ticket  ? EXPIRY_SENT
+                                        : is_obstructed(expiry) ? EXPIRY_OBSTRUCTED
+                                                                : EXPIRY_TIMED_OUT;
     mutex_unlock(&expiry->lock);
-    return sent;
+    return outcome;
 }

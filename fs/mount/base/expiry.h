@@ -26,10 +26,16 @@ void expiry_free(struct expiry *expiry);
 uint64_t expiry_add(struct expiry *expiry, uint64_t parent, const char *name);
 /* Returns a ticket up to which all names are sent, or 0. */
 uint64_t expiry_sent(struct expiry *expiry);
-/* Returns the znode id of the directory whose name is being sent now, or 0. */
-uint64_t expiry_directory(const struct expiry *expiry);
-/* Waits until the names that were queued before this call are sent. Returns false after `ms` milliseconds, and at once
- * if the thread has not been started. */
-bool expiry_wait(struct expiry *expiry, uint64_t ms);
+
+/* These two enclose a time in which the kernel may keep the lock of the directory with this znode id until the waiter
+ * of expiry_wait goes on. Such times may overlap. */
+void expiry_add_obstacle(struct expiry *expiry, uint64_t directory);
+void expiry_remove_obstacle(struct expiry *expiry, uint64_t directory);
+
+enum expiry_outcome { EXPIRY_SENT, EXPIRY_OBSTRUCTED, EXPIRY_TIMED_OUT };
+
+/* Waits until the names up to the ticket are sent, or the thread meets an obstacle. It times out after `ms`
+ * milliseconds, and at once if the thread has not been started. */
+enum expiry_outcome expiry_wait(struct expiry *expiry, uint64_t ticket, uint64_t ms);
 
 #endif

@@ -93,7 +93,9 @@ void cache_names_expire(struct cache_names *names, uint64_t id)
 
 size_t cache_names_wait(struct cache_names *names, bool at_once, const uint64_t **directories)
 {
-    const size_t count = names->count && (at_once || !expiry_wait(names->expiry, EXPIRE_MS)) ? names->count : 0;
+    const bool are_overdue =
+        names->count && (at_once || expiry_wait(names->expiry, names->ticket, EXPIRE_MS) != EXPIRY_SENT);
+    const size_t count = are_overdue ? names->count : 0;
     if (count)
         atomic_store(&names->overdue, names->ticket);
     if (!at_once)

@@ -21,12 +21,8 @@ void versions_end_sync(struct versions *versions, uint64_t directory);
  * lock, and returns false if `versions` is NULL. */
 bool versions_are_overdue(const struct versions *versions);
 
-/* Answers a request. It is called outside the gate. */
-typedef void request_resumer(fuse_req_t req, fuse_ino_t ino);
-/* Takes over a GETATTR of a directory if names are overdue, and returns whether it has. versions_settle calls `resume`
- * once these names are invalidated, or after a limited time. */
-bool versions_delay(struct versions *versions, fuse_req_t req, fuse_ino_t ino, request_resumer *resume);
-/* Answers the delayed requests with ENOTCONN. No other thread may use the table any more. */
-void versions_fail_delayed(struct versions *versions);
+/* Returns until when the GETATTR of a directory has to wait for overdue names. The event `names_expired` can end that
+ * earlier. *ticket begins as 0, and keeps later names from prolonging the caller's wait. */
+uint64_t versions_overdue_until_ms(struct versions *versions, uint64_t *ticket);
 
 #endif

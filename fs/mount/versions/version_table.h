@@ -50,11 +50,9 @@ struct versions {
     struct entry_list lists[ENTRY_STATES];
     struct entry_list old_content, large_content;
     bool is_started;
-    /* These four belong to version_settle.c. */
+    /* These two belong to version_settle.c. */
     _Atomic uint64_t overdue; /* The ticket of the last overdue name, or 0 if no name is overdue. */
-    struct directory_sync *syncs;
-    struct delayed_request *delayed; /* The oldest request comes first. */
-    uint64_t delays_until_ms;        /* From this time on, requests do not wait for overdue names. */
+    uint64_t delays_until_ms; /* From this time on, requests do not wait for overdue names. */
     /* The directories whose attributes have changed last, so that a new time need not count as a new mode. */
     struct directory_place places[KNOWN_PLACES];
 };

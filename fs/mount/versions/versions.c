@@ -52,7 +52,6 @@ void versions_free(struct versions *versions)
 {
     if (!versions)
         return;
-    versions_fail_delayed(versions);
     expiry_free(versions->expiry);
     entries_free(versions);
     mutex_destroy(&versions->lock);

@@ -12,6 +12,7 @@
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/ops/common/access.h"
 #include "fs/mount/ops/common/attr.h"
+#include "fs/mount/ops/common/park.h"
 #include "fs/mount/ops/common/past_access.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/subscribe.h"
@@ -19,6 +20,7 @@
 #include "fs/mount/ops/versions/version_read.h"
 #include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
+#include "proto/os/clock.h"
 
 static const struct fuse_lowlevel_ops *ordinary;
 
@@ -249,6 +251,38 @@ static void get_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
     }
 }
 
+/* A GETATTR that waits until the kernel has dropped the overdue names. */
+struct settle_wait {
+    struct parked parked;
+    uint64_t ticket;
+};
+
+static uint64_t unsettled_until_ms(struct parked *parked)
+{
+    return versions_overdue_until_ms(parked->call->mount->versions, &((struct settle_wait *)parked)->ticket);
+}
+
+static void get_settled_attr(struct call *call)
+{
+    get_unversioned_attr(call->req, call->ino);
+}
+
+static void get_attr_once_settled(fuse_req_t req, fuse_ino_t ino)
+{
+    struct mount *mount = mount_of(req);
+    struct settle_wait wait = {.parked = {.blocked_until_ms = unsettled_until_ms,
+                                          .event = &mount->names_expired,
+                                          .deadline_ms = UINT64_MAX,
+                                          .stop_code = ERR_UNREACHABLE}};
+    if (versions_overdue_until_ms(mount->versions, &wait.ticket) <= clock_ms()) {
+        get_unversioned_attr(req, ino);
+        return;
+    }
+    wait.parked.call = call_new_resuming(req, get_settled_attr);
+    wait.parked.call->ino = ino;
+    park(&wait.parked, sizeof wait);
+}
+
 static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
@@ -259,8 +293,8 @@ static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *
         version_getattr(req, ino);
     } else if (is_ghost || control_is(ino) || past_is(ino)) {
         ordinary->getattr(req, ino, fi);
-    } else if (!versions_delay(mount->versions, req, ino, get_unversioned_attr)) {
-        get_unversioned_attr(req, ino);
+    } else {
+        get_attr_once_settled(req, ino);
     }
 }
 
