@@ -61,7 +61,7 @@ static struct obstacle *find_obstacle(const struct expiry *expiry, uint64_t dire
 /* The caller holds the lock. */
 static bool is_obstructed(const struct expiry *expiry)
 {
-    return find_obstacle(expiry, expiry->directory);
+    return find_obstacle(expiry, expiry->directory) || find_obstacle(expiry, EXPIRY_ANY_DIRECTORY);
 }
 
 /* The caller holds the lock, which is released meanwhile. */

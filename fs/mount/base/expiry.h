@@ -27,6 +27,8 @@ uint64_t expiry_add(struct expiry *expiry, uint64_t parent, const char *name);
 /* Returns a ticket up to which all names are sent, or 0. */
 uint64_t expiry_sent(struct expiry *expiry);
 
+#define EXPIRY_ANY_DIRECTORY UINT64_MAX
+
 /* These two enclose a time in which the kernel may keep the lock of the directory with this znode id until the waiter
  * of expiry_wait goes on. Such times may overlap. */
 void expiry_add_obstacle(struct expiry *expiry, uint64_t directory);

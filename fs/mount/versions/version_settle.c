@@ -1,7 +1,8 @@
 /* This file waits for the invalidation of the names that versions.c has queued.
  *
  * An invalidation needs the lock of the name's directory. The kernel holds that lock during a sync of the directory,
- * and the sync waits for the client thread. In that case the client thread goes on, and the names are *overdue*. It
+ * and the sync waits for the client thread. The kernel also holds it during a lookup, and a reload leaves lookups
+ * unread until the client thread is at rest. In these cases the client thread goes on, and the names are *overdue*. It
  * invalidates the attributes of their directories first, which takes no lock. With default_permissions each path
  * through such a directory then asks for the attributes, and that request waits in place of the client thread.
  *
@@ -90,6 +91,19 @@ void versions_end_sync(struct versions *versions, uint64_t directory)
     mutex_lock(&versions->lock);
     versions->delays_until_ms = clock_ms() + SETTLE_MS; /* The caller's next path must wait, even after a slow sync. */
     mutex_unlock(&versions->lock);
+}
+
+/* An unread request may have locked any directory, so a hold counts as a sync of all directories. */
+void versions_begin_hold(struct versions *versions)
+{
+    if (versions)
+        versions_begin_sync(versions, EXPIRY_ANY_DIRECTORY);
+}
+
+void versions_end_hold(struct versions *versions)
+{
+    if (versions)
+        versions_end_sync(versions, EXPIRY_ANY_DIRECTORY);
 }
 
 bool versions_are_overdue(const struct versions *versions)

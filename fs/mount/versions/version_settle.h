@@ -1,7 +1,7 @@
 /* version_settle.h - keeps programs from seeing a change before the kernel has dropped the names that it makes wrong.
  *
- * A name is overdue if the client thread has gone on although a sync still blocks the name's invalidation. The
- * functions are thread-safe. */
+ * A name is overdue if the client thread has gone on although a sync, or a request that a reload holds, may still block
+ * the name's invalidation. The functions are thread-safe. */
 #ifndef PACT_VERSION_SETTLE_H
 #define PACT_VERSION_SETTLE_H
 
@@ -16,6 +16,9 @@ void versions_settle(struct versions *versions);
 /* These two enclose a FSYNCDIR of the directory with this znode id. */
 void versions_begin_sync(struct versions *versions, uint64_t directory);
 void versions_end_sync(struct versions *versions, uint64_t directory);
+/* These two enclose a time in which the worker reads no requests. They do nothing if `versions` is NULL. */
+void versions_begin_hold(struct versions *versions);
+void versions_end_hold(struct versions *versions);
 
 /* While this is true, the kernel must not cache the attributes of a directory, and ghosts must not begin. It takes no
  * lock, and returns false if `versions` is NULL. */

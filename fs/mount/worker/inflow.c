@@ -7,6 +7,7 @@
 #include <utlist.h>
 
 #include "fs/client/ranked_lock.h"
+#include "fs/mount/versions/version_settle.h"
 #include "proto/base/memory.h"
 
 enum {
@@ -36,6 +37,7 @@ struct carried_request {
 };
 
 struct inflow {
+    const struct mount *mount;
     _Atomic bool is_held;
     struct inflow_thread threads[THREADS_MAX];
     _Atomic unsigned thread_count;
@@ -52,10 +54,11 @@ static const struct fuse_in_header *header_of(const struct kernel_request *reque
     return (const struct fuse_in_header *)request->words;
 }
 
-struct inflow *inflow_new(void)
+struct inflow *inflow_new(const struct mount *mount)
 {
     struct inflow *inflow = mem_new(sizeof *inflow);
     struct kernel_request *anchor = mem_new(sizeof *anchor);
+    inflow->mount = mount;
     mutex_init(&inflow->lock, RANK_INFLOW);
     HASH_ADD(hh, inflow->unanswered, unique, sizeof anchor->unique, anchor);
     return inflow;
@@ -112,7 +115,8 @@ void inflow_await(struct inflow *inflow)
 bool inflow_hold(struct inflow *inflow)
 {
     bool have_stopped = true;
-    atomic_store(&inflow->is_held, true);
+    if (!atomic_exchange(&inflow->is_held, true))
+        versions_begin_hold(inflow->mount->versions);
     for (size_t i = 0; i < THREADS_MAX; i++) {
         const enum thread_state state = atomic_load(&inflow->threads[i].state);
         if (state == THREAD_READS)
@@ -124,6 +128,9 @@ bool inflow_hold(struct inflow *inflow)
 
 void inflow_resume(struct inflow *inflow)
 {
+    if (!atomic_load(&inflow->is_held))
+        return;
+    versions_end_hold(inflow->mount->versions);
     atomic_store(&inflow->is_held, false);
 }
 

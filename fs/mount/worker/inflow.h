@@ -16,7 +16,7 @@
 
 struct inflow;
 
-struct inflow *inflow_new(void);
+struct inflow *inflow_new(const struct mount *mount);
 void inflow_free(struct inflow *inflow);
 
 /* --- a thread of libfuse calls these three in turn --- */
@@ -32,7 +32,8 @@ void inflow_answered(struct inflow *inflow, uint64_t unique);
 
 /* --- a reload --- */
 
-/* Leaves further requests in the kernel. Returns whether all threads have stopped; call it again until they have. */
+/* Leaves further requests in the kernel. Returns whether all threads have stopped; call it again until they have. Only
+ * one thread at a time may call these two. */
 bool inflow_hold(struct inflow *inflow);
 void inflow_resume(struct inflow *inflow);
 

@@ -438,7 +438,7 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     serving->options = options;
     serving->device = options->device;
     serving->in_use = options->in_use;
-    serving->inflow = inflow_new();
+    serving->inflow = inflow_new(&serving->mount);
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
     bool left = handover_left(options->handover);
     const uint64_t session = find_holders_session(&serving->mount);
