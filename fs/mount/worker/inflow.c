@@ -1,7 +1,7 @@
 #include "fs/mount/worker/inflow.h"
 
 #include <assert.h>
-#include <poll.h>
+#include <semaphore.h>
 #include <unistd.h>
 #include <uthash.h>
 #include <utlist.h>
@@ -13,7 +13,6 @@
 enum {
     THREADS_MAX = 16,
     COPIED_BYTES = 4096, /* Of a longer request, only the header is kept. */
-    HELD_LOOK_MS = 1,
 };
 
 enum thread_state { THREAD_WAITS, THREAD_READS, THREAD_HANDLES };
@@ -39,6 +38,7 @@ struct carried_request {
 struct inflow {
     const struct mount *mount;
     _Atomic bool is_held;
+    sem_t resumed; /* The end of a hold posts it once for each thread. A surplus only makes a thread look again. */
     struct inflow_thread threads[THREADS_MAX];
     _Atomic unsigned thread_count;
     _Atomic size_t imported_count;
@@ -59,6 +59,7 @@ struct inflow *inflow_new(const struct mount *mount)
     struct inflow *inflow = mem_new(sizeof *inflow);
     struct kernel_request *anchor = mem_new(sizeof *anchor);
     inflow->mount = mount;
+    sem_init(&inflow->resumed, 0, 0);
     mutex_init(&inflow->lock, RANK_INFLOW);
     HASH_ADD(hh, inflow->unanswered, unique, sizeof anchor->unique, anchor);
     return inflow;
@@ -76,6 +77,7 @@ void inflow_free(struct inflow *inflow)
         next = request->next;
         free(request);
     }
+    sem_destroy(&inflow->resumed);
     mutex_destroy(&inflow->lock);
     free(inflow);
 }
@@ -107,7 +109,7 @@ void inflow_await(struct inflow *inflow)
     while (atomic_load(&inflow->is_held)) {
         set_thread_state(inflow, THREAD_WAITS);
         while (atomic_load(&inflow->is_held))
-            poll(NULL, 0, HELD_LOOK_MS);
+            sem_wait(&inflow->resumed);
         set_thread_state(inflow, THREAD_READS);
     }
 }
@@ -132,6 +134,8 @@ void inflow_resume(struct inflow *inflow)
         return;
     versions_end_hold(inflow->mount->versions);
     atomic_store(&inflow->is_held, false);
+    for (unsigned i = atomic_load(&inflow->thread_count); i > 0; i--)
+        sem_post(&inflow->resumed);
 }
 
 /* --- the requests --- */
