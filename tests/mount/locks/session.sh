@@ -7,8 +7,8 @@
 start_pactd
 mkdir "$WORK/a"
 # In the background, as no child of this shell: bash cannot have one stopped.
-"$PACT_BIN/pactfs" "$SERVERS" "$WORK/a" -o session_timeout=1s || fail "the mount does not start"
-daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $WORK/a -o session_timeout=1s")
+"$PACT_BIN/pactfs" "$SERVERS" "$WORK/a" -o session_timeout=1s,commit=1h || fail "the mount does not start"
+daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $WORK/a -o session_timeout=1s,commit=1h")
 trap 'kill -9 "$daemon"; umount -l "$WORK/a"; cleanup' EXIT
 start_mount "$WORK/b"
 a=$WORK/a b=$WORK/b
