@@ -54,7 +54,7 @@ nobody_notices() { check "the pods settle after $1" settles && check "no client 
 # Prints the example's pod that leads, and fails unless there is exactly one.
 leading_worker() {
     local lines
-    lines=$(web logs -l app.kubernetes.io/name=worker --prefix --tail 1 | grep leading) &&
+    lines=$(web logs -l app.kubernetes.io/name=worker -c worker --prefix --tail 1 | grep leading) &&
         [[ $(wc -l <<<"$lines") == 1 ]] && cut -d / -f 2 <<<"$lines"
 }
 node_of() { web get pod "$1" -o 'jsonpath={.spec.nodeName}'; }
@@ -416,18 +416,17 @@ END
     check "the replicas wait, and start no empty cluster" await wait_for_data 3
     check "the probe's command passes in the outage" tree_on node1 stat -f teams/web
     check "the survivor's backup is restored" prints 'Restoring /backups/survivor.backup' page restore=latest
-
-    pactctl create /after-restore kept >/dev/null
-    check "an upgrade keeps the value restore" upgrade --wait --wait-for-jobs
-    lose_volume
-    check "the value has undone nothing" prints kept k exec pactfs-pactd-3 -c pactd -- pactctl get /after-restore
-
     check "the mounts are replaced, and the value is removed" page 'restore= '
     check "the pods settle after the restore" settles
     web apply -f kubernetes_clients.yaml >/dev/null
     check "the team has all $written files of one client" await has_files node2 node1 "$written"
     check "a write after the scheduled backup is there" prints kept pactctl get /after-backup
     check "one of the example's pods leads again" await leading_worker
+
+    pactctl create /after-restore kept >/dev/null
+    check "an upgrade has the value restore again" upgrade --set restore=latest --wait --wait-for-jobs
+    lose_volume
+    check "the value has undone nothing" prints kept k exec pactfs-pactd-3 -c pactd -- pactctl get /after-restore
 }
 
 replace_claim() {
