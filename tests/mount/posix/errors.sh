@@ -182,7 +182,8 @@ cd /
 stop_mount "$WORK/mnt"
 
 echo "# interrupted"
-start_mount "$WORK/mnt"
+# Just after a reload, the call would first wait to have its path confirmed, and never be in flight.
+PACT_RELOADING='' start_mount "$WORK/mnt"
 cd "$WORK/mnt" || exit 1
 waiting() { grep -q '^in_flight [1-9]' .pact/session; }
 # A signal never breaks off a mkdir that was sent; one that was not sent yet ends with EINTR and is not done. (Below
