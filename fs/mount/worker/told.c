@@ -168,6 +168,7 @@ static void on_resync(void *arg, const struct state *before)
     orphans_replaced(mount);
     files_request_clock(mount);
     cache_resynced(mount->cache, knows_missed || before);
+    versions_settle(mount->versions); /* The requests that a reload has held no longer block it. */
     changes_free(&difference);
 }
 
