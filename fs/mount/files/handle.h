@@ -114,6 +114,7 @@ void handles_forget(struct mount *mount, uint64_t opener);
 
 /* Returns whether the handle stands for a znode's data in the tree, and not for a text generated at open. */
 bool handle_has_data(const struct handle *handle);
+bool handle_file_has_no_name(const struct handle *handle);
 bool handle_file_is_paged(const struct handle *handle);
 /* Returns whether the handle's content or lock was lost with a worker or a session. */
 bool handle_lost(const struct handle *handle);

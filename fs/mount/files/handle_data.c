@@ -12,6 +12,14 @@ bool handle_has_data(const struct handle *handle)
     return handle->control == CONTROL_NONE || handle->control == CONTROL_DATA;
 }
 
+bool handle_file_has_no_name(const struct handle *handle)
+{
+    files_lock(handle->mount);
+    const bool is_gone = file_has_no_name(written_file_facts(handle->file->written).state);
+    files_unlock(handle->mount);
+    return is_gone;
+}
+
 bool handle_file_is_paged(const struct handle *handle)
 {
     files_lock(handle->mount);

@@ -38,19 +38,11 @@ void stale_opens_free(struct stale_opens *opens)
 
 /* --- one descriptor --- */
 
-static bool has_lost_file(const struct handle *handle)
-{
-    files_lock(handle->mount);
-    const bool is_gone = file_has_no_name(written_file_facts(handle->file->written).state);
-    files_unlock(handle->mount);
-    return is_gone;
-}
-
 static void verify(struct handle *handle)
 {
     if (!handle_is_marked(handle, HANDOVER_UNVERIFIED))
         return;
-    if (has_lost_file(handle))
+    if (handle_file_has_no_name(handle))
         handle_mark(handle, HANDOVER_STALE, true);
     handle_mark(handle, HANDOVER_UNVERIFIED, false);
 }
@@ -63,7 +55,7 @@ void stale_opens_note(struct handle *handle)
     atomic_store(&handle->opened_ms, now_ms);
     if (atomic_load(&opens->freshness) != VIEW_CURRENT)
         handle_mark(handle, HANDOVER_UNVERIFIED, true);
-    else if (now_ms < atomic_load(&opens->caught_up_ms) + LATE_OPEN_MS && has_lost_file(handle))
+    else if (now_ms < atomic_load(&opens->caught_up_ms) + LATE_OPEN_MS && handle_file_has_no_name(handle))
         handle_mark(handle, HANDOVER_STALE, true);
 }
 
