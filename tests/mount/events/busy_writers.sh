@@ -1,6 +1,7 @@
 #!/bin/bash
 # The events of a directory keep up with its local writers, and no writer waits long for them.
-# Label: timed judged essential reloading delays
+# This test runs without reloads and delays, because it counts how fast the events are raised.
+# Label: timed judged essential
 # Also by name: soak timed
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

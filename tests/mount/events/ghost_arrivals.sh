@@ -2,8 +2,8 @@
 # A directory that another host has moved can be entered at once, while ghosts still repeat earlier moves. The kernel fails such a
 # lookup with ESTALE if it cannot take the locks for moving its own copy of the directory at the first try.
 # Also by name
-# This test runs without reloads, because it needs the pid of the worker from its start.
-# Label: delays
+# This test runs without reloads, because it needs the pid of the worker from its start. It runs without delays, because a lookup
+# waits at most 20 ms for a ghost, and two delays can exceed that limit.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 

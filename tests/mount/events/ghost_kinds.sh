@@ -420,6 +420,7 @@ end_watch
 stop_mount "$B"
 B=$WORK/b
 
+stop_reloads # Each worker begins its own count.
 announced
 before=$(counter "$B" 'done')
 cp -r /usr/include/linux "$A/copy"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # pactctl watch -r / follows a view, and not the log. It reports each change once: across a new state version, across a reconnect,
 # and with granted keys. Below state version 15 it still follows the log.
-# Label: reloading delays
+# This test runs without reloads, because its watchers use no mount.
+# Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 installed ss || skip

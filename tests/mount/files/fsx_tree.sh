@@ -23,6 +23,7 @@ echo "# SEEDS='$seeds' OPEN_SEEDS='$open_seeds'"
 full=$WORK/full home=$WORK/home team=$WORK/home/team KEYS=$WORK/keys
 patient=session_timeout=300s,op_timeout=${PATIENCE:-60}s,commit=1h # The models have no clock.
 nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups env "XDG_RUNTIME_DIR=$home")
+expect_outages # The relay drops connections.
 
 # The user needs /dev/fuse as udev would have it, and programs in a place that everybody can reach.
 mknod -m 666 "$WORK/fuse" c 10 229

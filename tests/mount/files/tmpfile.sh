@@ -163,6 +163,7 @@ for change in (lambda path: os.chmod(path, 0o600)), (lambda path: os.link(path, 
     os.close(events)'
 
 echo "# locks"
+stop_reloads # A mount refuses a reload while a file without a name is locked.
 try "are between those who have it open" '
 fd = unnamed(b"0")
 def add(times):
