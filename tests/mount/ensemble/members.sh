@@ -54,7 +54,7 @@ refused() { # STATUS TEXT WORD...
 check "an id is there once" refused 1 "there is a member with this id" add "6=127.0.0.1:1:2"
 check "nobody removes a stranger" refused 1 "no member with this id" remove 99
 check "ports are needed" refused 2 "not ID=HOST:PEERPORT:CLIENTPORT" replace 6=127.0.0.1:1
-check "a verb is needed" refused 2 "add, remove or replace" promote 6
+check "a verb is needed" refused 2 "add, remove, replace or set" promote 6
 
 # --- all of them stop, and start as their scripts say, each with the members of its first day ---
 
