@@ -24,7 +24,7 @@ for list in '' 1 1=a 0=a:1:2 256=a:1:2 1=a:0:2 "$ENSEMBLE,"; do
 done
 check "a repeated id is refused" ctl_refuses twice 2 member set 1=a:1:2,1=b:1:2
 check "eight voters are refused" ctl_refuses 'at most 7' 2 member set "$(seq -f %g=a:1:2 -s , 8)"
-check "a missing list is refused" ctl_refuses 'one list' 2 member set
+check "a missing list is refused" ctl_refuses 'member set takes ID=' 2 member set
 eventually ctl health --strict
 place
 check "a member at another address is refused" eventually ctl_refuses 'see replace' 1 member set "1=$PLACE"

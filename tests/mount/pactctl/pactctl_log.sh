@@ -107,7 +107,7 @@ for when in 2024 20240229 1709164800 1709164800.5; do
 done
 check "nor do milliseconds export the present" ctl_refuses 'is in the future' 1 export --at 1709164800000 /app "$WORK/x.tar"
 check "a day that does not exist is refused" ctl_refuses 'not a zxid or a time' 2 log --since 2024-02-30
-check "two paths are refused" ctl_refuses 'one path at most' 2 log /a /b
+check "two paths are refused" ctl_refuses 'log takes' 2 log /a /b
 
 echo "# principals, limits and members"
 before=$(newest_zxid)

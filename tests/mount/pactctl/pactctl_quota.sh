@@ -13,9 +13,9 @@ check "the quota holds" ctl_refuses quota 1 create /team/second x
 check "a limit below the use is refused" ctl_refuses quota 1 quota /team bytes=4 nodes=0
 check "a file has no quota" ctl_refuses 'not a directory' 1 quota /team/file
 check "a missing directory is named" ctl_refuses /missing 1 quota /missing bytes=0 nodes=0
-check "one limit alone is refused" ctl_refuses both 2 quota /team bytes=1
+check "one limit alone is refused" ctl_refuses 'bytes=SIZE nodes=COUNT' 2 quota /team bytes=1
 for word in bytes=2 nodes= nodes=-1 nodes=1K files=1; do
-    check "$word is refused as the second limit" ctl_refuses both 2 quota /team bytes=1M $word
+    check "$word is refused as the second limit" ctl_refuses 'bytes=SIZE nodes=COUNT' 2 quota /team bytes=1M $word
 done
 
 mkdir "$WORK/team"
