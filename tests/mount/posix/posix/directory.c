@@ -121,7 +121,7 @@ static void under_change(void)
     make("dir", FILES);
     DIR *dir = opendir("dir");
     for (int i = 0; i < 2; i++)
-        readdir(dir);
+        (void)readdir(dir);
     remove_numbers("dir", 0, FILES, 1);
     rewinddir(dir);
     count_rest("after all were removed", dir, true);
