@@ -38,12 +38,17 @@ static inline pid_t fork_on_host(const char *argument)
 {
     if (path_without_host(argument) == argument)
         return fork();
+    const int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
     join_namespace(argument, "pid");
     pid_t pid = fork();
     if (pid == 0) {
         join_namespace(argument, "uts");
         join_namespace(argument, "mnt");
+    } else if (setns(own, CLONE_NEWPID)) { /* LeakSanitizer hangs at the exit if its helper begins on another host. */
+        perror("/proc/self/ns/pid");
+        exit(2);
     }
+    close(own);
     return pid;
 }
 
