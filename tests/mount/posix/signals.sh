@@ -26,11 +26,11 @@ await() {
     for pid in "${pids[@]}"; do wait "$pid" || fail "$(cat "$WORK/errors" "$WORK"/said-*)"; done
 }
 end() { kill "${pids[@]}" && await; }
-# A call may first wait for its directory's names or, just after a reconnect, for a check of its path. No signal ends these
+# A call may first wait for its directory's names or, after a reconnect or a reload, for a check of its path. No signal ends these
 # waits, and the call is not sent meanwhile. A new mount that has listed the directories needs neither.
 mount_anew() {
     stop_mount "$a"
-    start_mount "$a" -o op_timeout=3s -o session_timeout=60s
+    PACT_RELOADING='' start_mount "$a" -o op_timeout=3s -o session_timeout=60s
     ls "$a"/[0-3] >/dev/null
 }
 
