@@ -123,7 +123,7 @@ if needs resent_calls; then
     check "so the nodes end" eventually children /d/q 0
 fi
 stop_mount "$a"
-mount_at "$a" "$far" -o $patient,op_timeout=2s
+PACT_RELOADING='' mount_at "$a" "$far" -o $patient,op_timeout=2s # The answers are held for longer than a new worker waits.
 eventually ls "$a/d/q"
 hold_answers
 start_owner "$a/d/q" 'create -o ME a' 'create -o ME b'

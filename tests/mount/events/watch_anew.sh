@@ -92,6 +92,7 @@ forget() {
     for i in {1..65}; do ctl txn "$WORK/many" || return; done
 }
 mkdir "$WORK/m/other"
+expect_backlog
 # shellcheck disable=SC2016
 while_away 'mkdir "$t/in/comes" && rmdir "$t/in/comes" && forget' three
 is_told team "created /team/three"

@@ -13,6 +13,7 @@ start_mount "$WORK/b"
 a=$WORK/a b=$WORK/b
 
 mkdir "$a/d"
+expect_backlog
 begun=$SECONDS
 seq -f "create d/n%06.0f ''" 0 $((count - 1)) | split -l 1000 - "$WORK/txn-"
 for txn in "$WORK"/txn-*; do
