@@ -71,12 +71,13 @@ static uint32_t name_slot(uint64_t directory, struct bytes name)
     return (uint32_t)(hash_bytes(name.at, name.len, directory) % SLOTS);
 }
 
-/* Returns whether the mount knows the file without its content. The file may be *removed. */
+/* Returns whether the mount lacks the file's content. The file may be *removed. A file that was replaced during a
+ * reload has no data at all. */
 static bool lacks_content(struct mount *mount, uint64_t id, bool *removed)
 {
     struct node_stat stat;
     struct data *data;
-    const bool lacks = inode_data(mount, id, &stat, &data, removed) == ERR_OK && data_is_absent(data);
+    const bool lacks = inode_data(mount, id, &stat, &data, removed) != ERR_OK || data_is_absent(data);
     data_unref(data);
     return lacks;
 }
