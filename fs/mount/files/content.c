@@ -27,6 +27,7 @@ struct contents {
         _Atomic uint32_t waits;
         _Atomic uint64_t until_ms;
     } names[SLOTS];
+    _Atomic uint64_t missed_ms; /* When a wait last ended without the content of its removed file. */
     /* Only the client thread uses these fields. */
     uint64_t left_bytes; /* The view's size after the last scan. */
     uint64_t recheck_ms; /* When to scan again even if the view has not grown. */
@@ -90,6 +91,8 @@ bool content_begin_wait(struct mount *mount, uint64_t id, struct content_wait *w
     if (!lacks_content(mount, id, &removed))
         return false;
     const uint64_t directory = inodes_found_as(mount->inodes, id, name);
+    if (removed && !directory) /* No file can have replaced it. That includes control files. */
+        return false;
     *wait = (struct content_wait){id, id, name_slot(directory, bytes_of_text(name))};
     atomic_fetch_add(&mount->contents->names[wait->name].waits, 1);
     content_pin(mount, id);
@@ -104,10 +107,18 @@ bool content_begin_wait(struct mount *mount, uint64_t id, struct content_wait *w
 void content_end_wait(struct mount *mount, const struct content_wait *wait)
 {
     bool removed;
-    if (lacks_content(mount, wait->file, &removed))
+    const bool lacks = lacks_content(mount, wait->file, &removed);
+    if (lacks)
         atomic_store(&mount->contents->names[wait->name].until_ms, clock_ms() + REPEAT_MS);
+    if (lacks && removed)
+        atomic_store(&mount->contents->missed_ms, clock_ms());
     atomic_fetch_sub(&mount->contents->names[wait->name].waits, 1);
     content_unpin(mount, wait->file);
+}
+
+uint64_t contents_missed_ms(const struct contents *contents)
+{
+    return atomic_load(&contents->missed_ms);
 }
 
 void content_keep_last(struct mount *mount, uint64_t id, struct data *data)

@@ -31,6 +31,9 @@ struct content_wait {
  * The caller has pinned the znode. Both functions are thread-safe. */
 bool content_begin_wait(struct mount *mount, uint64_t id, struct content_wait *wait);
 void content_end_wait(struct mount *mount, const struct content_wait *wait);
+/* Returns when an open last missed the content of a removed file (clock.h), or 0. The kernel repeats such an open. The
+ * function is thread-safe. */
+uint64_t contents_missed_ms(const struct contents *contents);
 
 /* Gives a removed file the content that was on its way, for the opens that wait. The data is borrowed. */
 void content_keep_last(struct mount *mount, uint64_t id, struct data *data);

@@ -9,6 +9,7 @@
 #include "fs/mount/control/template.h"
 #include "fs/mount/events/ghost_pause.h"
 #include "fs/mount/files/closes.h"
+#include "fs/mount/files/content.h"
 #include "fs/mount/files/handle_carry.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/locks/lock_unnamed.h"
@@ -27,7 +28,8 @@
 enum {
     LOOK_US = 500,
     GHOSTS_FINISH_MS = 1000,
-    ATTEMPT_MS = 50, /* An attempt gets this time, and four round trips. The mount then serves for this time. */
+    REPETITIONS_MS = 2000, /* For this long, a reload gives way to opens that the kernel is about to repeat. */
+    ATTEMPT_MS = 50,       /* An attempt gets this time, and four round trips. The mount then serves for this time. */
 };
 
 static void sleep_us(long us)
@@ -243,7 +245,7 @@ static int leave_checkpoint(struct serving *serving, struct checkpoint *checkpoi
 }
 
 /* Returns ERR_BUSY if another attempt may succeed. */
-static int attempt_drain(struct serving *serving, struct checkpoint *checkpoint, uint64_t patience_ms, char *text,
+static int attempt_drain(struct serving *serving, struct checkpoint *checkpoint, uint64_t waited_ms, char *text,
                          size_t text_len)
 {
     struct mount *mount = &serving->mount;
@@ -253,14 +255,16 @@ static int attempt_drain(struct serving *serving, struct checkpoint *checkpoint,
         return code;
     if (!reaches_majority(serving, began_ms + MOUNT_DRAIN_MS / 2))
         return error_say(ERR_NO_QUORUM, text, text_len, "the mount reaches no majority of the replicas");
-    patience_ms += 4 * (clock_ms() - began_ms);
+    const uint64_t patience_ms = ATTEMPT_MS + waited_ms / 4 + 4 * (clock_ms() - began_ms);
     if (!pause_ghosts(serving))
         return error_say(ERR_BUSY, text, text_len, "the mount is behind with the events for other hosts' changes");
-    if (come_to_rest(serving, clock_ms() + patience_ms))
-        code = leave_checkpoint(serving, checkpoint, text, text_len);
-    else
+    if (!come_to_rest(serving, clock_ms() + patience_ms))
         code = blame_process(ERR_BUSY, inflow_unanswered(serving->inflow).thread, "has a call that does not end", text,
                              text_len);
+    else if (waited_ms < REPETITIONS_MS && contents_missed_ms(mount->contents) + ATTEMPT_MS > began_ms)
+        code = error_say(ERR_BUSY, text, text_len, "an open waits for content that only this worker has");
+    else
+        code = leave_checkpoint(serving, checkpoint, text, text_len);
     if (code != ERR_OK)
         drain_resume(mount);
     return code;
@@ -275,7 +279,7 @@ int mount_drain(struct mount *mount, char *text, size_t text_len)
         struct checkpoint *checkpoint = begin_checkpoint(serving);
         if (!checkpoint)
             return blame_checkpoint(errno, text, text_len);
-        const int code = attempt_drain(serving, checkpoint, ATTEMPT_MS + (clock_ms() - began_ms) / 4, text, text_len);
+        const int code = attempt_drain(serving, checkpoint, clock_ms() - began_ms, text, text_len);
         checkpoint_close(checkpoint);
         if (code != ERR_OK)
             checkpoint_discard(serving->options->checkpoint);
