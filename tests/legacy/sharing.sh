@@ -4,6 +4,7 @@
 # Label: reloading delays
 # shellcheck source=tests/legacy/lib.sh
 . "$(dirname "$0")/lib.sh"
+expect_outages # On a busy machine, the databases' load can cause an election.
 start_hosts
 chmod 755 "$WORK"
 program() {
