@@ -12,6 +12,7 @@
 
 needs shared_mappings || export WITHOUT="${WITHOUT:-} mmap"
 needs tmpfile || export WITHOUT="${WITHOUT:-} tmpfile"
+allow_refusal 'locks a file that has no name' # The calls lock O_TMPFILE files.
 mount_tmpfs
 start_pactd
 start_mount "$WORK/there" -o "$PATIENT"

@@ -44,10 +44,10 @@ wait "$here" "$there" 2>/dev/null
 
 check "find sees all" test "$(find "$a/d" -name 'n*' | wc -l)" == "$count"
 
-# A name takes some 150 bytes, so the listing takes two or three times op_timeout.
+# A name takes some 150 bytes, so the listing takes two or three times op_timeout. A new worker would give up meanwhile.
 python3 "$(dirname "$0")/../support/slow_link.py" "$PORT" $((count * 60)) >"$WORK/slow.port" &
 eventually test -s "$WORK/slow.port" || fail "the slow link does not start"
-mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s
+PACT_RELOADING='' mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s
 lookers=()
 for i in 1 2 3 4; do
     ls -f "$WORK/far/d" >/dev/null &
@@ -58,7 +58,7 @@ for i in "${lookers[@]}"; do wait "$i" || fail "one of several who list at once 
 sync "$WORK/far"
 check "five who list at once have it sent once" test "$(ss -Hti "dport = :$(<"$WORK/slow.port")" | sed -n 's/.*bytes_received:\([0-9]*\).*/\1/p')" -lt $((count * 300))
 stop_mount "$WORK/far"
-mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o keep=/d
+PACT_RELOADING='' mount_at "$WORK/far" "127.0.0.1:$(<"$WORK/slow.port")" -o op_timeout=1s -o keep=/d
 check "so may what a mount keeps from its start" test "$(sed -n 's/^names //p' "$WORK/far/.pact/session")" -gt "$count"
 stop_mount "$WORK/far"
 stop_mount "$a"
