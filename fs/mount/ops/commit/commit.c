@@ -11,6 +11,7 @@
 #include "fs/mount/files/closes.h"
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/origin.h"
+#include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/origin_commit.h"
 #include "fs/mount/ops/common/park.h"
 #include "fs/mount/ops/common/pause.h"
@@ -408,11 +409,25 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
     sync_file(req, fi);
 }
 
+static void sync_directory(fuse_req_t req)
+{
+    closes_flush(mount_of(req)->closes);
+    call_sync(call_new(req, call_reply_code));
+}
+
+static void sync_after_closes(struct call *call)
+{
+    sync_directory(call->req);
+}
+
+/* A RELEASE may commit or remove a new file. The sync must not overtake that change of a directory. */
 void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
 {
     (void)ino;
     (void)datasync;
     (void)fi;
-    closes_flush(mount_of(req)->closes);
-    call_sync(call_new(req, call_reply_code));
+    if (closing_is_due(mount_of(req), 0))
+        closing_await(call_new_resuming(req, sync_after_closes), 0);
+    else
+        sync_directory(req);
 }

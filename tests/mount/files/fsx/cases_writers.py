@@ -1,5 +1,6 @@
 """Directed cases for rules 1, 2, 4, 5 and 7: what a writer sees, when it commits, and what stat(2) shows."""
 import os
+import signal
 import subprocess
 import threading
 import time
@@ -7,7 +8,7 @@ from os import O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_W
 
 import calls
 from cases import NEW, OLD, REWRITE, case, expect, wait_until
-from process import Process
+from process import PATIENCE_S, Process
 
 AGES = ('new', 'old')
 NOBODY = 65534
@@ -442,3 +443,18 @@ def directory_time(scene, fate):
                  'is renamed': (os.rename, scene.here('d/f'), scene.here('d/g')),
                  'is linked': (os.link, scene.here('d/f'), scene.here('d/g'))}[fate])
     look()
+
+
+@case(7, "a sync does not overtake the removal of a killed writer's new file")
+def sync_follows_removal(scene):
+    """The name is hidden just before its removal is sent. Only a listing without a pause meets that moment."""
+    for _ in range(100):
+        writer, _ = scene.writing('f')
+        before = os.stat(scene.here()).st_mtime_ns
+        os.kill(writer.pid, signal.SIGKILL)
+        deadline = time.monotonic() + PATIENCE_S
+        while os.listdir(scene.here()) and time.monotonic() < deadline:
+            pass
+        calls.catch_up(scene.here())
+        expect('whether the time changed', os.stat(scene.here()).st_mtime_ns != before, True)
+        writer.reap()
