@@ -1,7 +1,9 @@
 /* fsx_relay PORT REPLICA-PORT - carries a mount's connections to a replica on loopback, for fsx_tree.sh.
  *
  * SIGUSR1 holds back what the replica sends for DELAY_MS, so that the mount's view is out of date. SIGUSR2 ends the
- * connections, and accepts no new one for DELAY_MS. A signal takes effect before any byte that is sent after it. */
+ * connections, and accepts no new one for DELAY_MS. A signal takes effect before any byte that is sent after it.
+ *
+ * A mount has several connections during a reload, and while it asks for a leader. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -13,8 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { DELAY_MS = 15, CHUNK_BYTES = 64 * 1024 };
-enum { SIGNALS, LISTENER, MOUNT, REPLICA, DESCRIPTORS };
+enum { DELAY_MS = 15, CHUNK_BYTES = 64 * 1024, CONNECTIONS = 16 };
+enum { MOUNT, REPLICA, ENDS };
+enum { SIGNALS, LISTENER, FIRST_END, DESCRIPTORS = FIRST_END + CONNECTIONS * ENDS };
 
 static struct pollfd polled[DESCRIPTORS];
 
@@ -34,30 +37,54 @@ static int open_socket(const char *port, bool listens)
     const int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
     if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) ||
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) ||
-        (listens ? bind(fd, at, sizeof address) || listen(fd, 1) : connect(fd, at, sizeof address))) {
+        (listens ? bind(fd, at, sizeof address) || listen(fd, CONNECTIONS) : connect(fd, at, sizeof address))) {
         perror("fsx_relay");
         exit(1);
     }
     return fd;
 }
 
-static void disconnect(void)
+static struct pollfd *ends_of(int connection)
 {
-    for (int end = MOUNT; end <= REPLICA; end++) {
-        if (polled[end].fd >= 0)
-            close(polled[end].fd);
-        polled[end] = (struct pollfd){.fd = -1, .events = POLLIN};
+    return &polled[FIRST_END + connection * ENDS];
+}
+
+static void disconnect(struct pollfd *ends)
+{
+    for (int end = MOUNT; end < ENDS; end++) {
+        if (ends[end].fd >= 0)
+            close(ends[end].fd);
+        ends[end] = (struct pollfd){.fd = -1};
     }
 }
 
-static void carry(int from, int to)
+static void carry(struct pollfd *ends, int from, int to)
 {
     static char chunk[CHUNK_BYTES];
-    if (!polled[from].revents)
+    if (!ends[from].revents)
         return;
-    const ssize_t len = read(polled[from].fd, chunk, sizeof chunk);
-    if (len <= 0 || send(polled[to].fd, chunk, (size_t)len, MSG_NOSIGNAL) != len)
-        disconnect();
+    const ssize_t len = read(ends[from].fd, chunk, sizeof chunk);
+    if (len <= 0 || send(ends[to].fd, chunk, (size_t)len, MSG_NOSIGNAL) != len)
+        disconnect(ends);
+}
+
+/* Returns NULL if all connections are in use. */
+static struct pollfd *find_unused(void)
+{
+    for (int i = 0; i < CONNECTIONS; i++)
+        if (ends_of(i)[MOUNT].fd < 0)
+            return ends_of(i);
+    return NULL;
+}
+
+static void await_events(long held_ms)
+{
+    polled[LISTENER].events = held_ms > 0 || !find_unused() ? 0 : POLLIN;
+    for (int i = 0; i < CONNECTIONS; i++) {
+        ends_of(i)[MOUNT].events = POLLIN;
+        ends_of(i)[REPLICA].events = held_ms > 0 ? 0 : POLLIN;
+    }
+    poll(polled, DESCRIPTORS, held_ms > 0 ? (int)held_ms : -1);
 }
 
 int main(int argc, char **argv)
@@ -73,23 +100,23 @@ int main(int argc, char **argv)
     sigprocmask(SIG_BLOCK, &signals, NULL);
     polled[SIGNALS] = (struct pollfd){.fd = signalfd(-1, &signals, SFD_NONBLOCK), .events = POLLIN};
     polled[LISTENER].fd = open_socket(argv[1], true);
-    polled[MOUNT].fd = polled[REPLICA].fd = -1;
-    disconnect();
+    for (int i = FIRST_END; i < DESCRIPTORS; i++)
+        polled[i].fd = -1;
     for (;;) {
-        const long held_ms = held_until_ms - monotonic_ms();
-        polled[LISTENER].events = polled[REPLICA].events = held_ms > 0 ? 0 : POLLIN;
-        poll(polled, DESCRIPTORS, held_ms > 0 ? (int)held_ms : -1);
+        await_events(held_until_ms - monotonic_ms());
+        struct pollfd *unused = find_unused();
         if (read(polled[SIGNALS].fd, &received, sizeof received) > 0) {
             held_until_ms = monotonic_ms() + DELAY_MS;
-            if (received.ssi_signo == SIGUSR2)
-                disconnect();
-        } else if (polled[LISTENER].revents) {
-            disconnect(); /* A mount has one connection at a time. */
-            polled[MOUNT].fd = accept(polled[LISTENER].fd, NULL, NULL);
-            polled[REPLICA].fd = open_socket(argv[2], false);
+            for (int i = 0; i < CONNECTIONS && received.ssi_signo == SIGUSR2; i++)
+                disconnect(ends_of(i));
+        } else if (polled[LISTENER].revents && unused) {
+            unused[MOUNT].fd = accept(polled[LISTENER].fd, NULL, NULL);
+            unused[REPLICA].fd = open_socket(argv[2], false);
         } else {
-            carry(MOUNT, REPLICA);
-            carry(REPLICA, MOUNT);
+            for (int i = 0; i < CONNECTIONS; i++) {
+                carry(ends_of(i), MOUNT, REPLICA);
+                carry(ends_of(i), REPLICA, MOUNT);
+            }
         }
     }
 }

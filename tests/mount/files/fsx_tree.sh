@@ -30,6 +30,7 @@ mknod -m 666 "$WORK/fuse" c 10 229
 mount --bind "$WORK/fuse" /dev/fuse || fail "/dev/fuse"
 chmod 755 "$WORK"
 mkdir -p "$team"
+ln -s "$team.log" "$WORK/team.log" # A failure prints the logs in $WORK.
 cp "$PACT_BIN/pactfs" "$PACT_TESTS"/fsx{_tree,_relay} "$(dirname "$0")"/fsx/*.py "$home"
 "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null
 
