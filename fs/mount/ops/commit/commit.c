@@ -409,7 +409,7 @@ void op_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_inf
     sync_file(req, fi);
 }
 
-static void sync_directory(fuse_req_t req)
+static void sync_and_reply(fuse_req_t req)
 {
     closes_flush(mount_of(req)->closes);
     call_sync(call_new(req, call_reply_code));
@@ -417,7 +417,7 @@ static void sync_directory(fuse_req_t req)
 
 static void sync_after_closes(struct call *call)
 {
-    sync_directory(call->req);
+    sync_and_reply(call->req);
 }
 
 /* A RELEASE may commit or remove a new file. The sync must not overtake that change of a directory. */
@@ -429,5 +429,5 @@ void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_
     if (closing_is_due(mount_of(req), 0))
         closing_await(call_new_resuming(req, sync_after_closes), 0);
     else
-        sync_directory(req);
+        sync_and_reply(req);
 }
