@@ -321,6 +321,19 @@ void ghosts_rename_template(struct ghosts *ghosts, uint64_t parent, const char *
                                                 .to_name = name});
 }
 
+/* The name of the last lookup may be out of date, so that name is not announced in a directory of the view. */
+void ghosts_announce_removal(struct ghosts *ghosts, uint64_t id, enum node_kind kind)
+{
+    char name[LIMIT_NAME_BYTES + 1];
+    struct node_stat directory;
+    uint64_t parent = inodes_found_as(ghosts->mount->inodes, id, name);
+    if (!parent || mount_stat(ghosts->mount, parent, &directory) == ERR_OK)
+        parent = ghost_hidden(ghosts, id, name);
+    announce_one(ghosts,
+                 &(struct ghost_change){
+                     .kind = GHOST_DELETE, .node_kind = kind, .id = id, .parent = parent, .name = name, .to_name = ""});
+}
+
 void ghosts_announce_close(struct ghosts *ghosts, uint64_t id)
 {
     const struct ghost_change close = {

@@ -132,11 +132,31 @@ static void replay(struct serving *serving, const struct changes *changes)
     on_told(serving);
 }
 
+struct missed_replay {
+    struct serving *serving;
+    bool hides_directory; /* A directory has left the key's grants. */
+};
+
 static void on_missed(void *arg, const struct changes *changes)
 {
-    struct serving *serving = arg;
-    if (backlog_is_new(&serving->backlog, &serving->mount, changes))
-        replay(serving, changes);
+    struct missed_replay *missed = arg;
+    if (!backlog_is_new(&missed->serving->backlog, &missed->serving->mount, changes))
+        return;
+    for (const struct change *change = changes->list; change < changes->list + changes->count; change++)
+        missed->hides_directory |=
+            change->kind == CHANGE_DELETE && change->hidden && change->node_kind == KIND_DIRECTORY;
+    replay(missed->serving, changes);
+}
+
+/* The missed changes omit the names in a directory that has left the grants, because the key may no longer list them.
+ * After a reconnect, the difference between the trees has those names. A new worker has only the carried inodes. */
+static void announce_hidden_files(struct mount *mount)
+{
+    struct node_stat stat;
+    for (uint64_t id = 0; inodes_next_left(mount->inodes, &id);)
+        if (mount_stat(mount, id, &stat) != ERR_OK && inode_stat(mount, id, &stat) == ERR_OK &&
+            stat.kind != KIND_DIRECTORY)
+            ghosts_announce_removal(mount->ghosts, id, stat.kind);
 }
 
 /* A new worker has no earlier tree to compare with. Its ghosts find the names that have changed (ghost_catch_up.c). */
@@ -154,15 +174,18 @@ static void on_resync(void *arg, const struct state *before)
     struct serving *serving = arg;
     struct mount *mount = &serving->mount;
     struct changes difference = {0};
+    struct missed_replay missed = {.serving = serving};
     if (before) {
         state_diff(before, client_lock(mount->client), &difference);
         client_unlock(mount->client);
     }
     fence_if_lost(serving, &difference);
     locks_resynced(mount->locks);
-    const bool knows_missed = client_tell_missed(mount->client, &difference, on_missed, serving);
+    const bool knows_missed = client_tell_missed(mount->client, &difference, on_missed, &missed);
     if (before)
         replay(serving, &difference);
+    else if (missed.hides_directory)
+        announce_hidden_files(mount);
     else if (!knows_missed && mount->resumed)
         drop_inherited_pages(mount, serving->backlog.announced);
     orphans_replaced(mount);
