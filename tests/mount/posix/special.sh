@@ -42,6 +42,18 @@ check "a socket connects two programs" test "$(/usr/bin/python3 "$WORK/talk.py" 
 check "the other host sees a socket" is "$b/socket" socket
 check "on which nobody listens there" grep -q refused <(/usr/bin/python3 -c "
 import socket; socket.socket(socket.AF_UNIX).connect('$b/socket')" 2>&1)
+
+# The kernel does not repeat bind(2) after ESTALE.
+binds_after() { # PATH COMMAND...
+    /usr/bin/python3 -c 'import socket, subprocess, sys
+subprocess.run(sys.argv[2:], check=True)
+socket.socket(socket.AF_UNIX).bind(sys.argv[1])' "$@"
+}
+mkdir "$b/old"
+check "a socket is bound just after another host has moved its directory" \
+    binds_after new/first sh -c 'mv "$0/old" "$0/new" && sync .' "$b"
+check "and just after a reload" binds_after new/second "$PACT_BIN/pactfs" --reload "$a"
+
 if needs resent_calls; then
     kill_hard "$(worker_of "$(mount_pid "$a")")"
     check "both are there after the mount's worker was killed" eval 'is "$a/socket" socket && is "$a/moved" fifo'
