@@ -156,6 +156,7 @@ check "is enough" says OK ways b try "$b/p" w
 let_go ended
 hold_flock holder a
 eventually got holder
+stop_reloads "$(mount_pid "$a")"
 kill -9 "$(supervisor_on a)"
 wait "$(mount_pid "$a")" 2>/dev/null
 umount -l "$a"

@@ -138,6 +138,7 @@ check "and after all of them were killed" eventually leader
 eventually sync "$A" || fail "the first mount does not come back"
 check "the same names and links" diff "$WORK/before" <(list "$A")
 check "on all replicas" eventually same_digests
+stop_reloads "$(mount_pid "$B")"
 kill -9 "$(supervisor_on b)"
 wait "$(mount_pid "$B")" 2>/dev/null
 umount -l "$B"
