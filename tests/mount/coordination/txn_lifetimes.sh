@@ -9,6 +9,7 @@
 a=$WORK/a b=$WORK/b KEYS=$WORK/keys patient=session_timeout=300s
 chmod 755 "$WORK"
 mkfifo -m 666 "$WORK/gate"
+expect_outages # The relay holds its answers back, also those for a new worker.
 
 children() { [[ $(ctl ls "$1" | wc -l) == "$2" ]]; } # PATH COUNT
 owns() { grep -qx "owned $2" "$1/.pact/session"; }   # MOUNT COUNT
