@@ -32,6 +32,20 @@ static inline void join_namespace(const char *argument, const char *kind)
     close(fd);
 }
 
+/* A process that joins a mount namespace leaves its chroot, so it takes the host's root too. */
+static inline void join_mounts(const char *argument)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%ld/root", strtol(argument, NULL, 10));
+    const int root = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    join_namespace(argument, "mnt");
+    if (root < 0 || fchdir(root) || chroot(".")) {
+        perror(path);
+        exit(2);
+    }
+    close(root);
+}
+
 /* Like fork, but the child runs on the argument's host. The parent gets the pid that the child has in the parent's
  * namespace. */
 static inline pid_t fork_on_host(const char *argument)
@@ -43,7 +57,7 @@ static inline pid_t fork_on_host(const char *argument)
     pid_t pid = fork();
     if (pid == 0) {
         join_namespace(argument, "uts");
-        join_namespace(argument, "mnt");
+        join_mounts(argument);
     } else if (setns(own, CLONE_NEWPID)) { /* LeakSanitizer hangs at the exit if its helper begins on another host. */
         perror("/proc/self/ns/pid");
         exit(2);
