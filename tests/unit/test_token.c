@@ -6,7 +6,7 @@
 /* cmocka needs the four above */
 #include <cmocka.h>
 
-#include "fs/mount/base/token.h"
+#include "fs/client/text/token.h"
 
 static struct token_name parse(const char *name)
 {

@@ -2,7 +2,7 @@
 #ifndef PACT_TOKEN_LOG_H
 #define PACT_TOKEN_LOG_H
 
-#include "fs/mount/base/token.h"
+#include "fs/client/text/token.h"
 
 /* Logs the refusal, unless many have been logged in the last minute. Any thread may call it. */
 void token_log_refusal(struct bytes name, const char *reason);

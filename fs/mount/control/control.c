@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 
 #include "fs/client/text/status_text.h"
+#include "fs/client/text/token.h"
 #include "fs/mount/base/inode_attr.h"
 #include "fs/mount/base/kernel.h"
-#include "fs/mount/base/token.h"
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/calls.h"
 #include "fs/mount/control/lock_text.h"

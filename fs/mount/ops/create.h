@@ -2,7 +2,7 @@
 #ifndef PACT_CREATE_H
 #define PACT_CREATE_H
 
-#include "fs/mount/base/token.h"
+#include "fs/client/text/token.h"
 #include "fs/mount/ops/common/call.h"
 #include "fs/mount/ops/common/path_check.h"
 

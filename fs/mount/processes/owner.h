@@ -17,9 +17,9 @@
 #ifndef PACT_OWNER_H
 #define PACT_OWNER_H
 
+#include "fs/client/text/token.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/mount.h"
-#include "fs/mount/base/token.h"
 
 enum { OWNER_RETRY_MS = 50 }; /* The pause before a removal that has failed is tried again. */
 

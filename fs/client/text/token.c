@@ -1,4 +1,4 @@
-#include "fs/mount/base/token.h"
+#include "fs/client/text/token.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -156,6 +156,15 @@ int token_parse(const char *name, struct token_name *to)
     to->name[to->len] = 0;
     to->refusal = settle_lifetime(&to->tokens);
     return to->refusal ? ERR_INVALID : check_final(to);
+}
+
+bool token_is_in(struct bytes name)
+{
+    const char *text = name.at;
+    for (size_t i = 0; i < name.len; i++)
+        if (text[i] == '{' && word_at(text + i + 1, name.len - i - 1) != WORD_NONE)
+            return true;
+    return false;
 }
 
 bool token_is_mistyped(const char *name)

@@ -27,6 +27,9 @@ struct token_name {
  * or ".." or nothing at all remains; ERR_NAME_TOO_LONG if the final name would exceed 255 bytes. */
 int token_parse(const char *name, struct token_name *to);
 
+/* Returns whether a name has a token, even a malformed one. */
+bool token_is_in(struct bytes name);
+
 /* Returns whether a name has a part such as {Ephemeral} or {sequence}, which is no token but begins like one. */
 bool token_is_mistyped(const char *name);
 
