@@ -171,12 +171,18 @@ enum member_slow {
     MEMBER_RESIGNED = 4,  /* The member has lately stopped leading, because its links were slow. */
     MEMBER_LAGS = 8,      /* The member tells its mounts to leave. */
     MEMBER_STALLED = 16,  /* No write ends at the member, or the member is far behind a majority. */
+    MEMBER_UNLOADABLE = 32, /* The member's last snapshot does not load, so its log grows. */
     MEMBER_SLOW_LINKS = MEMBER_SLOW_LINK | MEMBER_RESIGNED,
 };
 
 /* The roles of a member during a switch from ZooKeeper. Only a converted replica reports the second one. */
 #define ROLE_CONVERTED   "converted"
 #define ROLE_UNCONVERTED "unconverted"
+
+/* A set of members. The id N is the bit N % 8 of the byte N / 8. */
+struct id_set {
+    uint8_t bits[LIMIT_REPLICA_ID / 8 + 1];
+};
 
 struct message_member {
     uint32_t id;
@@ -191,6 +197,7 @@ struct message_member {
     uint64_t tree_room_bytes;   /* the largest tree that its memory has room for; 0: not known */
     uint32_t slow;              /* a set of enum member_slow */
     uint32_t delay_ms; /* for how long its work waits (replica/runtime/loop/progress.h); 0 also if that is not known */
+    struct id_set cut_links; /* The leader reaches these members, but this member does not. */
 };
 
 /* What a replica offers to ZooKeeper's clients. */

@@ -32,7 +32,9 @@ static const struct {
     {NULL, "--after", "the file replica.key"},
     {NULL, "--as", "UID:GID as numbers"},
     {NULL, "--at", MOMENT},
+    {NULL, "--before", "a zxid, such as 0x100000005"},
     {NULL, "--config-dir", "a directory"},
+    {NULL, "--data", "the data directory of a stopped replica"},
     {NULL, "--exclude", "a pattern, such as *.md or /tests"},
     {NULL, "--expires", "a duration, such as 1h"},
     {NULL, "--from", "a backup file"},
@@ -51,6 +53,7 @@ static const struct {
     {NULL, "--undo", "CLUSTER:ZXID[,ZXID…], as apply or revert has printed it"},
     {NULL, "--unit", "the name of ZooKeeper's systemd unit"},
     {NULL, "--unseen", "a duration, such as 720h"},
+    {NULL, "--without", "the id of a replica"},
     {"host", "--wait", "a duration, such as 2m"},
 };
 
