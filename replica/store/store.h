@@ -130,6 +130,8 @@ void store_keep_snapshots(struct store *store, uint32_t count);
 struct snapshot_writer;
 int snapshot_writer_begin(struct store *store, uint64_t zxid, struct snapshot_writer **writer);
 int snapshot_writer_add(struct snapshot_writer *writer, const void *at, size_t len);
+/* Makes the writer fail with ERR_INVALID and this text, because the content is wrong. Returns the writer's error. */
+int snapshot_writer_refuse(struct snapshot_writer *writer, const char *why);
 /* Durable under its name on ERR_OK. Both end the writer. */
 int snapshot_writer_commit(struct snapshot_writer *writer);
 void snapshot_writer_abort(struct snapshot_writer *writer);
@@ -148,6 +150,8 @@ int snapshot_reader_open(struct store *store, uint64_t before, struct snapshot_r
 uint64_t snapshot_reader_zxid(const struct snapshot_reader *reader);
 uint64_t snapshot_reader_bytes(const struct snapshot_reader *reader);                        /* all, for progress */
 int snapshot_reader_next(struct snapshot_reader *reader, void *to, size_t cap, size_t *len); /* *len = 0: the end */
+/* Treats the snapshot as damaged, because its content does not load. The store then keeps what an older one needs. */
+void snapshot_reader_refuse(struct snapshot_reader *reader);
 void snapshot_reader_close(struct snapshot_reader *reader);
 
 /* --- space --- */
