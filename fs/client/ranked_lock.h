@@ -51,7 +51,7 @@
     X(EXPIRY, "the queue of names that the kernel must drop")                                                          \
     X(WRITEBACK, "the time of the next commit, and the alarms")                                                        \
     X(ORIGINS, "the opens whose path is not confirmed")                                                                \
-    X(TURNS, "the directories whose events are behind")                                                                \
+    X(CROWDS, "the directories whose events are behind")                                                               \
     X(SUBMOUNTS, "what is mounted inside the mount")                                                                   \
     X(INFLOW, "the requests that have no answer yet")                                                                  \
     X(GETOPT, "the state of getopt(3) while a transaction is parsed")

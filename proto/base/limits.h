@@ -290,7 +290,7 @@
 #define LIMIT_GHOSTS           65536u  /* pending changes to announce */
 #define LIMIT_EVENTS_BEHIND    32u     /* with this many events waiting in a directory, its local writers wait too */
 #define LIMIT_TXN_BEHIND       256u    /* the same for transactions, which hold no lock that an event needs */
-#define LIMIT_TURN_WAIT_MS     500u    /* the longest such wait of one call */
+#define LIMIT_THROTTLE_MS      500u    /* the longest such wait of one call */
 #define LIMIT_CROWDED          64u     /* directories whose writers wait so */
 #define LIMIT_CROWDED_WRITERS  256u    /* writers that are known to have waited already */
 #define LIMIT_HOLDERS          16384u  /* processes that hold a lock, or own or made an ephemeral, of one mount */

@@ -59,7 +59,7 @@ struct mount {
     _Atomic uint64_t staged_bytes;     /* a copy of written.bytes (buffer/written.h) */
     struct fdtables *fdtables;         /* descriptor tables of callers: fdtable.h */
     struct authors *authors;           /* command names of callers: author.h */
-    struct turns *turns;
+    struct crowds *crowds;
     struct pauses *pauses;          /* calls that wait for the end of an outage: pause.h */
     _Atomic uint64_t paused_calls;  /* their number */
     struct pasts *pasts;            /* directories as they were: past.h */

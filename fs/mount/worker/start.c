@@ -17,11 +17,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/mount/base/crowds.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/pages.h"
 #include "fs/mount/base/request_id.h"
-#include "fs/mount/base/turns.h"
 #include "fs/mount/base/writeback.h"
 #include "fs/mount/cache/cache.h"
 #include "fs/mount/cache/inode.h"
@@ -93,7 +93,7 @@ static ssize_t send_reply(int fd, struct iovec *iov, int count, void *userdata)
     if (!unique) /* A notification has none. */
         return writev(fd, iov, count);
     pages_note_reply(mount->pages, unique);
-    turns_note_reply(mount->turns, unique & ~REQUEST_RESENT, clock_ms());
+    crowds_note_reply(mount->crowds, unique & ~REQUEST_RESENT, clock_ms());
     readers_replying(&serving->readers);
     const ssize_t sent = writev(fd, iov, count);
     const int error = errno;
@@ -391,7 +391,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .authors = authors_new(),
         .pauses = pauses_new(),
         .timeout_mark = clock_ns(),
-        .turns = turns_new(),
+        .crowds = crowds_new(),
         .handles = handles_new(options->handover),
         .writeback = writeback_new(visits_serve, mount),
         .closes = closes_new(mount),
@@ -540,7 +540,7 @@ void mount_stop(struct mount *mount)
     fdtables_free(mount->fdtables);
     authors_free(mount->authors);
     free(mount->pauses);
-    turns_free(mount->turns);
+    crowds_free(mount->crowds);
     templates_free(mount->templates);
     backups_free(mount->backups);
     early_free(serving->early);
