@@ -109,6 +109,7 @@ set_property(TEST unit.test_holder APPEND PROPERTY ENVIRONMENT "XDG_RUNTIME_DIR=
 target_compile_definitions(test_link_vectors PRIVATE LINK_VECTORS="${PROJECT_SOURCE_DIR}/proto/link_vectors.txt")
 target_link_libraries(test_tar PRIVATE PkgConfig::ARCHIVE)
 target_link_options(test_slow_entries PRIVATE LINKER:--wrap=state_apply)
+target_link_options(test_state_unborn_directory PRIVATE LINKER:--wrap=apply_birth)
 target_link_options(test_resolver PRIVATE LINKER:--wrap=getaddrinfo)
 target_link_options(test_zk_turns PRIVATE LINKER:--wrap=port_run)
 target_link_options(test_readers PRIVATE LINKER:--wrap=clock_ns,--wrap=poll)
@@ -159,6 +160,12 @@ target_compile_options(posix PRIVATE -Wno-unused-result)
 # Writes a ZooKeeper's files for mount/zookeeper/import.sh.
 add_executable(zk_sample mount/zookeeper/import/zk_sample.c)
 target_link_libraries(zk_sample PRIVATE pact_test_support)
+
+# These write and apply the entries of mount/ensemble/same_results.sh.
+foreach(name random_entries apply_entries)
+  add_executable(${name} mount/ensemble/same_results/${name}.c)
+  target_link_libraries(${name} PRIVATE pact_test_support)
+endforeach()
 
 # A faulty member for mount/manual/troubleshooting_rare.sh.
 add_executable(garbling_member mount/manual/troubleshooting/garbling_member.c)
