@@ -162,6 +162,9 @@ static Pact__Member *pack_member(struct arena *arena, const struct message_membe
     to->slow = from->slow;
     to->delay_ms = from->delay_ms;
     to->tree_room_bytes = from->tree_room_bytes;
+    to->cut_links = pack_bytes((struct bytes){from->cut_links.bits, sizeof from->cut_links.bits});
+    while (to->cut_links.len > 0 && to->cut_links.data[to->cut_links.len - 1] == 0)
+        to->cut_links.len--;
     return to;
 }
 
@@ -391,6 +394,10 @@ static bool unpack_members(struct arena *arena, const Pact__Status *from, struct
                                              .slow = member->slow,
                                              .delay_ms = member->delay_ms,
                                              .tree_room_bytes = member->tree_room_bytes};
+        if (member->cut_links.len > sizeof members[i].cut_links.bits)
+            return false;
+        if (member->cut_links.len > 0)
+            memcpy(members[i].cut_links.bits, member->cut_links.data, member->cut_links.len);
     }
     to->members = members;
     to->member_count = from->n_members;

@@ -183,6 +183,18 @@ add_executable(pactd_planted mount/zookeeper/planted/plant.c ${pactd_sources} ${
 target_compile_definitions(pactd_planted PRIVATE PACT_PLANT)
 target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_runtime_http pact_replica)
 
+# pactd and pactctl with two bugs that all replicas share, in the directory buggy, for mount/operations/fail_alike.sh.
+add_library(pact_bugs OBJECT mount/operations/buggy/bugs.c)
+target_link_libraries(pact_bugs PUBLIC pact_load)
+target_link_options(pact_bugs INTERFACE LINKER:--wrap=state_apply,--wrap=record_read_node)
+foreach(program pactd pactctl)
+  add_executable(${program}_buggy $<TARGET_OBJECTS:${program}>)
+  get_target_property(libraries ${program} LINK_LIBRARIES)
+  target_link_libraries(${program}_buggy PRIVATE pact_bugs ${libraries})
+  set_target_properties(${program}_buggy PROPERTIES OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY buggy)
+  add_dependencies(mount_programs ${program}_buggy)
+endforeach()
+
 file(GLOB mount_scripts CONFIGURE_DEPENDS mount/*/*.sh)
 list(FILTER mount_scripts EXCLUDE REGEX "/support/")
 set(if_mountable ${CMAKE_CURRENT_SOURCE_DIR}/mount/support/if_mountable)

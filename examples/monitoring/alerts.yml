@@ -36,15 +36,29 @@ groups:
             and see FAILURES in pactfs-operations(7).
 
       # Only replicas that serve are asked, because a replica that is cut off reports all the others as unreachable.
+      # If the leader reaches the member, PactfsLinkCut fires instead.
       - alert: PactfsMemberUnreachable
-        expr: count by (job, id) (pactfs_member_reachable == 0 and on (job, instance) pactfs_serves == 1)
+        expr: >-
+          count by (job, id) (pactfs_member_reachable == 0 and on (job, instance) pactfs_serves == 1)
+          unless on (job, id) (pactfs_member_reachable == 1 and on (job, instance) pactfs_leads == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Member {{ $labels.id }} of {{ $labels.job }} is unreachable."
           description: >-
-            The ensemble still works. If the member has a vote, the ensemble tolerates one failure less. Start the
-            member, or replace it: see MEMBERS in pactfs-operations(7).
+            The ensemble still works. If the member has a vote, the ensemble tolerates one failure less. If the
+            member runs, check the network. Otherwise start the member, or replace it: see MEMBERS in pactfs-operations(7).
+
+      - alert: PactfsLinkCut
+        expr: >-
+          pactfs_member_reachable == 0 and on (job, instance) pactfs_serves == 1
+          and on (job, id) (pactfs_member_reachable == 1 and on (job, instance) pactfs_leads == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replica {{ $labels.instance }} cannot reach member {{ $labels.id }}, although the leader can."
+          description: >-
+            Both replicas run, but they may fail to elect the next leader. Check the firewall and the routes between them.
 
       - alert: PactfsMemberLagging
         expr: max by (job, id) (pactfs_member_lag) > 10000
@@ -155,6 +169,15 @@ groups:
           summary: "The replica {{ $labels.instance }} cannot store the leader's snapshot."
           description: The replica cannot catch up, so the ensemble tolerates one failure less. Its log gives the cause.
 
+      - alert: PactfsSnapshotUnloadable
+        expr: pactfs_snapshot_unloadable == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The last snapshot of the replica {{ $labels.instance }} does not load."
+          description: >-
+            This is a bug. The replica keeps its log, which now grows. Empty no data directory, and see "All replicas fail
+            alike" in pactfs-operations(7).
+
       # Damage is usually found at the start, so the counter of a new series can begin above 0.
       - alert: PactfsHistoryDropped
         expr: >-
@@ -245,9 +268,16 @@ groups:
             These processes lost a lock or an ephemeral znode, and cannot write until they are restarted. See Sessions
             in pactfs(8).
 
-  # pactfs-backup.timer runs once a day, and writes this metric for the node exporter.
+  # pactfs-backup.timer runs once a day, and writes these metrics for the node exporter.
   - name: pactfs-backups
     rules:
+      - alert: PactfsBackupFailed
+        expr: pactfs_backup_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup on {{ $labels.instance }} has failed."
+          description: Run "journalctl -u pactfs-backup" there. Restart no replica until you know the cause.
+
       - alert: PactfsBackupsStopped
         expr: time() - pactfs_backup_last_success_timestamp_seconds > 26 * 3600
         labels: {severity: warning}

@@ -44,6 +44,25 @@ tests:
           - {labels: '{alertname="PactfsMemberUnreachable",id="2"}', value: 1}
           - {labels: '{alertname="PactfsReplicaNotServing",instance="b"}', value: 1}
 
+  - name: Two followers cannot reach each other
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_serves{job="pactfs",instance="a"}', values: 1x9}
+      - {series: 'pactfs_serves{job="pactfs",instance="b"}', values: 1x9}
+      - {series: 'pactfs_leads{job="pactfs",instance="a"}', values: 1x9}
+      - {series: 'pactfs_leads{job="pactfs",instance="b"}', values: 0x9}
+      - {series: 'pactfs_member_reachable{job="pactfs",instance="a",id="3"}', values: 1x4 0x4}
+      - {series: 'pactfs_member_reachable{job="pactfs",instance="b",id="3"}', values: 0x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="PactfsLinkCut",instance="b",id="3"}', value: 1}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="PactfsMemberUnreachable",id="3"}', value: 1}
+
   - name: An ensemble loses its leader while another ensemble is healthy
     interval: 1m
     input_series:
@@ -413,6 +432,21 @@ tests:
         eval_time: 9m
         exp_samples:
           - {labels: '{alertname="PactfsMountSilent",instance="a",file="/x/pactfs.prom"}', value: 1}
+
+  - name: A snapshot does not load, and so the next backup fails
+    interval: 1m
+    input_series:
+      - {series: 'pactfs_snapshot_unloadable{job="pactfs",instance="a"}', values: 0 1 1 0}
+      - {series: 'pactfs_backup_failed{job="node",instance="b"}', values: 0 0 1 0}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="PactfsSnapshotUnloadable",instance="a"}', value: 1}
+          - {labels: '{alertname="PactfsBackupFailed",instance="b"}', value: 1}
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
 
   - name: Backups stop
     interval: 1m

@@ -206,10 +206,12 @@ int client_fetch(const struct fetch_options *options, struct state **state, char
     uint64_t until_ms = clock_boot_ms() + options->patience_ms;
     size_t refusals = 0, attempts = 0;
     bool leaderless = false;
-    while (refusals < servers.count) {
+    size_t unloadable = 0;
+    while (refusals < servers.count && unloadable < servers.count) {
         char why[256] = "";
         code = fetch_from(options, servers_current(&servers)->address, state, why, sizeof why);
         leaderless |= code == ERR_NO_QUORUM;
+        unloadable += code == ERR_CORRUPT;
         if (code == ERR_OK || (++attempts >= LEAST_ATTEMPTS && clock_boot_ms() >= until_ms))
             break;
         refusals = lasts(code) ? refusals + 1 : 0;
@@ -218,6 +220,8 @@ int client_fetch(const struct fetch_options *options, struct state **state, char
         servers_next(&servers, clock_boot_ms());
         poll(NULL, 0, ANOTHER_TRY_MS);
     }
+    if (code != ERR_OK && unloadable > 0) /* A replica that is down must not hide that. */
+        return ERR_CORRUPT;
     /* NO_QUORUM is the more useful of the two errors. */
     return code == ERR_UNREACHABLE && leaderless ? ERR_NO_QUORUM : code;
 }

@@ -125,10 +125,11 @@ const struct command commands[] = {
      "",
      GROUP_CLUSTER,
      NULL,
-     {"health", "[--strict]", "Check that the ensemble has a working leader.",
+     {"health", "[--strict] [--without ID]", "Check that the ensemble has a working leader.",
       "Exits with status 0 if a leader is known and answers, and with 1 otherwise.\n"
       "Says how many voters may still fail, and names each member that needs attention.\n"
-      "--strict  also exit with status 1 if a member needs attention",
+      "--strict      also exit with status 1 if a member needs attention\n"
+      "--without ID  also exit with status 1 if that replica cannot be spared",
       ""}},
     {command_ls,
      "R",
@@ -245,14 +246,17 @@ const struct command commands[] = {
      "",
      GROUP_TREES,
      NULL,
-     {"backup", "[--check | --stale] FILE | (--latest | --retain COUNT [--metrics FILE]) DIR",
+     {"backup",
+      "[--check | --stale | --data DIR [--before ZXID]] FILE | (--latest | --retain COUNT [--metrics FILE]) DIR",
       "Write the whole state to a file, for a restore.",
       "If FILE is -, write to standard output.\n"
       "--check         only read and verify FILE\n"
       "--stale         if no majority is left, back up a surviving replica\n"
+      "--data DIR      if no replica can start, back up a stopped replica's directory\n"
+      "--before ZXID   leave out that entry and all later ones\n"
       "--latest        verify the backup in DIR that was taken last, and print its path\n"
       "--retain COUNT  add a verified backup to DIR, and keep only the newest COUNT\n"
-      "--metrics FILE  write the time of the last success to FILE, for Prometheus",
+      "--metrics FILE  write the outcome to FILE, for Prometheus",
       "--retain 14 backups"}},
     {command_restore,
      "",

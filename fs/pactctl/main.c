@@ -67,6 +67,9 @@ static const struct option options[] = {
     {"unit", required_argument, NULL, OF_COMMANDS},
     {"settle", required_argument, NULL, OF_COMMANDS},
     {"metrics", required_argument, NULL, OF_COMMANDS},
+    {"data", required_argument, NULL, OF_COMMANDS},
+    {"before", required_argument, NULL, OF_COMMANDS},
+    {"without", required_argument, NULL, OF_COMMANDS},
     {0},
 };
 

@@ -5,7 +5,6 @@
 #include <malloc.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -14,7 +13,6 @@
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
 #include "proto/os/clock.h"
-#include "proto/os/log_queue.h"
 #include "proto/os/report.h"
 #include "proto/os/signals.h"
 
@@ -24,7 +22,6 @@ enum {
     AMPLE_PERCENT = 80,     /* The shortage ends below this share. */
     BYTES_PER_MS = 2 * MIB, /* the fastest growth that the pauses allow for */
     PAUSE_MIN_MS = 5,
-    LAST_LINE_S = 5, /* A log that nobody reads delays the end for no longer. */
 };
 
 struct memory_watch {
@@ -35,28 +32,6 @@ struct memory_watch {
     struct process_memory limit; /* under the lock; only the thread changes it */
     bool is_short;               /* Only the thread uses it. */
 };
-
-/* The allocator has set errno, and abort() leaves it alone. This also covers libraries that abort by themselves.
- * The handler stays until the line is written, because a second thread may run out of memory meanwhile. */
-static void on_abort(int number)
-{
-    if (errno == ENOMEM) {
-        alarm(LAST_LINE_S);
-        log_queue_bypass();
-        report(REPORT_ERROR, "out of memory: the replica ends. Give it more memory before it starts again; "
-                             "see MEMORY in pactfs-operations(7)");
-    }
-    signal(number, SIG_DFL);
-    raise(number);
-}
-
-static void explain_aborts(void)
-{
-    struct sigaction before;
-    const struct sigaction action = {.sa_handler = on_abort};
-    if (sigaction(SIGABRT, NULL, &before) == 0 && before.sa_handler == SIG_DFL)
-        sigaction(SIGABRT, &action, NULL);
-}
 
 /* Returns how many milliseconds may pass until the next check. */
 static uint64_t look_at_use(struct memory_watch *watch)
@@ -111,7 +86,6 @@ struct memory_watch *memory_watch_start(void)
                watch->limit.kills);
     if (watch->limit.source == MEMORY_ADDRESS_SPACE)
         mallopt(M_ARENA_MAX, 1); /* glibc would take 64 MiB of addresses for each thread. */
-    explain_aborts();
     pthread_mutex_init(&watch->lock, NULL);
     watch->stop_fd = eventfd(0, EFD_CLOEXEC);
     watch->running = watch->stop_fd >= 0 && thread_start_unsignalled(&watch->thread, watch_memory, watch);

@@ -1,6 +1,6 @@
 /* memory_watch.h - makes sure that a replica which runs out of memory has said so in its log.
  *
- * An allocation that fails aborts the process (proto/base/memory.h), and a handler of SIGABRT then writes the reason.
+ * An allocation that fails aborts the process (proto/base/memory.h), and crash_report.h then writes the reason.
  * The kernel's OOM killer leaves no such chance, so a thread warns when the memory is nearly used up. It is a thread
  * because the loop does not run while the tree is loaded. */
 #ifndef PACT_MEMORY_WATCH_H
@@ -10,7 +10,7 @@
 
 struct memory_watch;
 
-/* Never returns NULL. The handler of SIGABRT is installed unless the process has one, and it stays. */
+/* Never returns NULL. */
 struct memory_watch *memory_watch_start(void);
 void memory_watch_stop(struct memory_watch *watch); /* NULL is allowed */
 

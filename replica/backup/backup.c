@@ -105,10 +105,27 @@ static int read_block(struct backup_reader *reader, size_t *len)
                                          : damaged(reader, "the block before this offset has a wrong checksum");
 }
 
+/* Returns the program that has compressed a file with this beginning, or NULL. */
+static const char *find_compressor(const uint8_t head[FILE_HEAD_BYTES])
+{
+    static const struct {
+        const char *program, *magic;
+    } formats[] = {
+        {"gzip", "\037\213"}, {"xz", "\3757zXZ"}, {"zstd", "(\265/\375"}, {"bzip2", "BZh"}, {"lz4", "\004\"M\030"}};
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++)
+        if (memcmp(head, formats[i].magic, strlen(formats[i].magic)) == 0)
+            return formats[i].program;
+    return NULL;
+}
+
 /* Reports that the file is not a backup. Files of a data directory get their own message, as they are a likely mix-up.
  */
 static int no_backup(const struct backup_reader *reader, const uint8_t *head)
 {
+    const char *compressor = find_compressor(head);
+    if (compressor != NULL)
+        return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len,
+                         "this file is compressed: unpack it first with `%s -d`", compressor);
     /* The store's magic follows a checksum (replica/store/format.h). */
     bool of_store = memcmp(head + MAGIC_BYTES, "PACT", 4) == 0;
     return error_say(ERR_BAD_FORMAT, reader->text, reader->text_len,

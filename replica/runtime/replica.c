@@ -336,12 +336,15 @@ static int load(struct replica *replica, const struct replica_options *options, 
     return code == ERR_OK ? members_open(replica, options, text, text_len) : code;
 }
 
+/* A replica with an empty directory needs the leader's snapshot, which the same bug would spoil. */
 static const char *remedy(const struct replica *replica)
 {
-    return replica->ensemble.member_count > 0
-               ? ". The other members have a copy of this data: move the directory away, and start again with an empty "
-                 "one"
-               : ". Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)";
+    if (replica->history.checkpoint.is_unloadable)
+        return ". This is a bug: keep the directory, restart no other replica, and " SEE_ALL_FAIL_ALIKE;
+    if (replica->ensemble.member_count == 0)
+        return ". Put a copy of the directory back, or see DAMAGE in pactfs-operations(7)";
+    return ". The other members have a copy of this data: move the directory away, and start again with an empty one, "
+           "unless pactctl health names another member too";
 }
 
 static int open_parts(struct replica *replica, const struct replica_options *options, char *text, size_t text_len)
@@ -376,8 +379,10 @@ int replica_open(const struct replica_options *options, struct replica **out, ch
     if (code != ERR_OK)
         return code;
     struct replica *replica = new_replica(options);
-    if (options->watches_memory)
+    if (options->watches_memory) {
+        crash_report_install(replica_explain_crash);
         tree_room_open(replica);
+    }
     code = open_parts(replica, options, text, text_len);
     if (code != ERR_OK) {
         replica_free(replica);

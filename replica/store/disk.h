@@ -48,6 +48,8 @@ int disk_posix_open(const char *directory, struct disk *disk);
 /* Opens an existing directory without its lock, so that a store can be read while a replica may use it. Writes and
  * removals do nothing, and no file can be created. */
 int disk_posix_inspect(const char *directory, struct disk *disk);
+/* Works like disk_posix_inspect, but keeps replicas out of the directory. Returns -EBUSY if a replica runs there. */
+int disk_posix_inspect_stopped(const char *directory, struct disk *disk);
 void disk_posix_close(struct disk *disk);
 
 #endif

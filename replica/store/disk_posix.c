@@ -22,6 +22,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#define LOCK_NAME    "lock"
 #define MEMORY_ALIGN 4096u
 #define ZERO_BYTES   (128u * KIB) /* zeros are written in pieces of this size: syncs come in between */
 #define STEADY_BYTES (64u * KIB)  /* writes of this size go to the disk soon, lest a sync found very much to do */
@@ -267,17 +268,20 @@ int disk_make_directory(const char *directory)
     return make_directories(directory, 0700);
 }
 
+static int take_lock(const struct posix *posix, int operation)
+{
+    if (flock(posix->lock, operation | LOCK_NB) != 0)
+        return errno == EWOULDBLOCK ? -EBUSY : -errno;
+    return 0;
+}
+
 static int open_and_lock(const char *directory, struct posix *posix)
 {
     posix->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (posix->directory < 0)
         return -errno;
-    posix->lock = openat(posix->directory, "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (posix->lock < 0)
-        return -errno;
-    if (flock(posix->lock, LOCK_EX | LOCK_NB) != 0)
-        return errno == EWOULDBLOCK ? -EBUSY : -errno;
-    return 0;
+    posix->lock = openat(posix->directory, LOCK_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return posix->lock < 0 ? -errno : take_lock(posix, LOCK_EX);
 }
 
 static void posix_free(struct posix *posix)
@@ -358,6 +362,23 @@ int disk_posix_inspect(const char *directory, struct disk *disk)
     disk->unlink = skip_unlink;
     disk->rename = refuse_rename;
     return 0;
+}
+
+/* A copy of a directory may lack the lock's file. No replica runs there, because each creates that file. */
+int disk_posix_inspect_stopped(const char *directory, struct disk *disk)
+{
+    int rc = disk_posix_inspect(directory, disk);
+    if (rc != 0)
+        return rc;
+    struct posix *posix = disk->self;
+    posix->lock = openat(posix->directory, LOCK_NAME, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (posix->lock >= 0)
+        rc = take_lock(posix, LOCK_SH);
+    else if (errno != ENOENT)
+        rc = -errno;
+    if (rc != 0)
+        disk_posix_close(disk);
+    return rc;
 }
 
 void disk_posix_close(struct disk *disk)

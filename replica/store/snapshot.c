@@ -125,6 +125,13 @@ int snapshot_writer_add(struct snapshot_writer *writer, const void *at, size_t l
     return writer->code;
 }
 
+int snapshot_writer_refuse(struct snapshot_writer *writer, const char *why)
+{
+    if (writer->code == ERR_OK)
+        writer->code = error_say(ERR_INVALID, writer->store->writer_text, TEXT_BYTES, "%s", why);
+    return writer->code;
+}
+
 static int make_durable(struct snapshot_writer *writer)
 {
     struct store *store = writer->store;

@@ -243,6 +243,12 @@ int snapshot_reader_next(struct snapshot_reader *reader, void *to, size_t cap, s
     return ERR_OK;
 }
 
+void snapshot_reader_refuse(struct snapshot_reader *reader)
+{
+    store_fail(reader->store, ERR_CORRUPT, "%s: the checksums are right, but the content does not load", reader->name);
+    snapshot_bad(reader->store, reader->source.zxid);
+}
+
 void snapshot_reader_close(struct snapshot_reader *reader)
 {
     if (reader == NULL)

@@ -28,9 +28,9 @@ add_executable(judge judge.c)
 target_link_libraries(judge PRIVATE pact_sim)
 
 # The checker of histories judges right, a seed says all of a run, replicas find their ensemble, and a token
-# admits one host. test_cases scripts the faults that seeds once found, test_runtime snapshots and full disks, and
-# test_actions what the runtime and Zab tell each other.
-foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime test_actions)
+# admits one host. test_cases scripts the faults that seeds once found, test_runtime snapshots and full disks,
+# test_actions what the runtime and Zab tell each other, and test_unloadable a snapshot that no replica loads.
+foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime test_actions test_unloadable)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})
@@ -41,6 +41,7 @@ target_link_libraries(sim_test_hosts PRIVATE pact_setup)
 sim_wrap(sim_test_hosts PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_hosts.c)
 sim_wrap(sim_test_actions PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_actions.c)
 sim_wrap(sim_test_runtime PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_runtime.c)
+sim_wrap(sim_test_unloadable PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_unloadable.c)
 
 function(sim_test name)
   add_test(NAME sim.${name} COMMAND sim ${ARGN})

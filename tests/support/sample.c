@@ -500,6 +500,8 @@ static void sample_status(struct sample *sample, struct message_status *to)
         member->lag = (int64_t)number(sample);
         member->reachable = below(sample, 2);
         member->without_vote = member->id % 2;
+        member->cut_links = (struct id_set){0};
+        member->cut_links.bits[member->slow % sizeof member->cut_links.bits] = (uint8_t)member->delay_ms;
         member->state_version_max = small(sample);
     }
 }

@@ -425,6 +425,8 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].tree_room_bytes);
         PRINT(members[i].slow);
         PRINT(members[i].delay_ms);
+        for (size_t k = 0; k < sizeof from->members[i].cut_links.bits; k++)
+            PRINT(members[i].cut_links.bits[k]);
     }
 }
 

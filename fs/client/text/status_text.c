@@ -77,6 +77,16 @@ void status_print_tolerance(FILE *to, const struct message_status *status)
     fprintf(to, "%" PRIu32 " %s may still fail", tolerance, tolerance == 1 ? "voter" : "voters");
 }
 
+void status_print_cut_links(FILE *to, const struct message_status *status, const char *before, const char *after)
+{
+    const struct message_member *end = status->members + status->member_count;
+    for (const struct message_member *one = status->members; one < end; one++)
+        for (const struct message_member *other = one + 1; other < end; other++)
+            if (id_set_has(&one->cut_links, other->id))
+                fprintf(to, "%smembers %" PRIu32 " and %" PRIu32 " cannot reach each other%s", before, one->id,
+                        other->id, after);
+}
+
 static void print_member(FILE *to, const struct message_member *member, bool self)
 {
     char zxid[24] = "-", lag[24] = "-";
@@ -120,6 +130,8 @@ static void print_slow(FILE *to, const struct message_member *member)
     if (member->slow & MEMBER_STALLED)
         fprintf(to, "replica %" PRIu32 " is stalled: %s\n", member->id,
                 member->slow & MEMBER_LAGS ? "a majority is far ahead" : "no write ends");
+    if (member->slow & MEMBER_UNLOADABLE)
+        fprintf(to, "the last snapshot of replica %" PRIu32 " does not load: see its log\n", member->id);
 }
 
 void status_print_members(FILE *to, const struct message_status *status)
@@ -129,6 +141,7 @@ void status_print_members(FILE *to, const struct message_status *status)
         print_member(to, &status->members[i], status->members[i].id == status->replica);
     for (size_t i = 0; i < status->member_count; i++)
         print_slow(to, &status->members[i]);
+    status_print_cut_links(to, status, "", ": check the firewall\n");
     print_held(to, status);
     if (status->zookeeper & ZOOKEEPER_WAY_BACK)
         fputs("zookeeper-way-back is on: the passwords of ZooKeeper sessions can be guessed\n", to);

@@ -12,6 +12,8 @@ enum { NO_QUORUM_BYTES = 256 };
 void no_quorum_text(const struct message_status *status, char *to, size_t cap);
 /* Prints how many voters may still fail, without a newline. */
 void status_print_tolerance(FILE *to, const struct message_status *status);
+/* Prints a sentence for each two members that cannot reach each other, between these two texts. */
+void status_print_cut_links(FILE *to, const struct message_status *status, const char *before, const char *after);
 /* Prints the table of the status's members. */
 void status_print_members(FILE *to, const struct message_status *status);
 

@@ -8,7 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/client/text/moment.h"
 #include "fs/pactctl/archive/archive.h"
+#include "fs/pactctl/archive/backup_data.h"
 #include "fs/pactctl/archive/backup_series.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/output.h"
@@ -62,15 +64,32 @@ static int check_backup(const struct tool *tool, const char *name)
     return EXIT_DONE;
 }
 
+/* Where the state of a backup comes from. */
+struct source {
+    const char *data; /* the directory of a stopped replica; NULL: the running replicas */
+    uint64_t before;  /* as in backup_data_read */
+    bool may_be_stale;
+};
+
+static int get_state(struct tool *tool, const struct source *source, bool *is_stale, struct state **state)
+{
+    if (source->data != NULL)
+        return backup_data_read(source->data, source->before, state);
+    struct tree_load load = {.stale = source->may_be_stale ? is_stale : NULL};
+    const int code = connect_and_load_tree(tool, &load);
+    *state = load.copy;
+    return code;
+}
+
 /* The whole tree is fetched before any of it is written, so a slow output never keeps a replica waiting. */
-static int write_backup(struct tool *tool, struct output *output, bool *stale, struct backup_info *info)
+static int write_backup(struct tool *tool, const struct source *source, struct output *output, bool *is_stale,
+                        struct backup_info *info)
 {
     const int64_t now_ns = clock_wall_ns();
-    struct tree_load load = {.stale = stale};
-    int code = connect_and_load_tree(tool, &load);
+    struct state *state;
+    int code = get_state(tool, source, is_stale, &state);
     if (code != EXIT_DONE)
         return code;
-    struct state *state = load.copy;
     *info = (struct backup_info){.zxid = state_zxid(state), .nodes = state_nodes(state), .taken_ns = now_ns};
     memcpy(info->cluster, state_cluster(state), sizeof info->cluster);
     if (backup_write(state, info->taken_ns, output->file) != ERR_OK)
@@ -79,7 +98,7 @@ static int write_backup(struct tool *tool, struct output *output, bool *stale, s
     return code;
 }
 
-static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
+static int take_backup(struct tool *tool, const struct source *source, const char *name)
 {
     struct output output;
     struct backup_info info;
@@ -87,7 +106,7 @@ static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
     if (code != EXIT_DONE)
         return code;
     bool is_output = output.file == stdout, is_stale = false;
-    code = write_backup(tool, &output, may_be_stale ? &is_stale : NULL, &info);
+    code = write_backup(tool, source, &output, &is_stale, &info);
     if (code != EXIT_DONE) {
         output_drop(&output);
         return code;
@@ -100,6 +119,8 @@ static int take_backup(struct tool *tool, const char *name, bool may_be_stale)
                 info.zxid);
     if (code == EXIT_DONE && !is_output)
         print_backup(tool, &info);
+    else if (code == EXIT_DONE && source->data != NULL)
+        fprintf(stderr, "pactctl: the backup ends at zxid 0x%" PRIx64 "\n", info.zxid);
     return code;
 }
 
@@ -111,7 +132,7 @@ static int add_to_series(struct tool *tool, const char *directory, int64_t count
         return EXIT_FAILED;
     char *path = series_next_path(directory);
     struct state *state = NULL;
-    int code = take_backup(tool, path, false);
+    int code = take_backup(tool, &(struct source){0}, path);
     if (code == EXIT_DONE && (code = backup_load(path, &state)) != EXIT_DONE)
         unlink(path);
     if (code == EXIT_DONE) {
@@ -137,38 +158,73 @@ static int print_latest(const struct tool *tool, const char *directory)
     return EXIT_DONE;
 }
 
-int command_backup(struct tool *tool, int count, char **words)
+struct backup_options {
+    struct source source;
+    const char *metrics;
+    int64_t retained;
+    bool only_checks, finds_latest;
+};
+
+static int read_options(int count, char **words, struct backup_options *to)
 {
     static const struct option options[] = {
         {"check", no_argument, NULL, 'c'},         {"latest", no_argument, NULL, 'l'},
         {"stale", no_argument, NULL, 's'},         {"retain", required_argument, NULL, 'r'},
-        {"metrics", required_argument, NULL, 'm'}, {0}};
-    const char *metrics = NULL;
-    int64_t retained = 0;
-    bool only_checks = false, may_be_stale = false, finds_latest = false;
+        {"metrics", required_argument, NULL, 'm'}, {"data", required_argument, NULL, 'd'},
+        {"before", required_argument, NULL, 'b'},  {0}};
     for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
             return usage_if(option_refusal(words[0]));
-        if (c == 'r' && (!parse_number(optarg, &retained) || retained == 0))
+        if (c == 'r' && (!parse_number(optarg, &to->retained) || to->retained == 0))
             return usage("backup: --retain takes a number of at least 1");
-        metrics = c == 'm' ? optarg : metrics;
-        only_checks |= c == 'c';
-        may_be_stale |= c == 's';
-        finds_latest |= c == 'l';
+        if (c == 'b') {
+            struct moment moment = {0};
+            if (moment_parse(optarg, &moment) != ERR_OK || moment.zxid == 0)
+                return usage("backup: --before takes a zxid, such as 0x100000005");
+            to->source.before = moment.zxid;
+        }
+        to->metrics = c == 'm' ? optarg : to->metrics;
+        to->source.data = c == 'd' ? optarg : to->source.data;
+        to->source.may_be_stale |= c == 's';
+        to->only_checks |= c == 'c';
+        to->finds_latest |= c == 'l';
     }
-    if (finds_latest && (only_checks || may_be_stale || retained > 0 || metrics != NULL || count - optind != 1))
+    return EXIT_DONE;
+}
+
+static int check_options(const struct backup_options *given, int arguments)
+{
+    const struct source *source = &given->source;
+    const int modes = given->only_checks + given->finds_latest + source->may_be_stale + (source->data != NULL) +
+                      (given->retained > 0);
+    if (given->finds_latest && (modes > 1 || given->metrics != NULL || arguments != 1))
         return usage("backup --latest takes a directory, and no other option");
-    if (finds_latest)
-        return print_latest(tool, words[optind]);
-    if (only_checks && may_be_stale)
+    if (given->only_checks && source->may_be_stale)
         return usage("backup takes either --check or --stale");
-    if (retained > 0 ? only_checks || may_be_stale || count - optind != 1 : metrics != NULL)
+    if (source->before != 0 && source->data == NULL)
+        return usage("backup: --before needs --data");
+    if (modes > 1 || arguments != 1 || (given->metrics != NULL && given->retained == 0))
         return WRONG_ARGUMENTS;
-    if (retained > 0) {
-        const int code = add_to_series(tool, words[optind], retained);
-        return metrics == NULL || series_write_metrics(metrics, code == EXIT_DONE) == EXIT_DONE ? code : EXIT_FAILED;
-    }
-    if (count - optind != 1)
-        return WRONG_ARGUMENTS;
-    return only_checks ? check_backup(tool, words[optind]) : take_backup(tool, words[optind], may_be_stale);
+    return EXIT_DONE;
+}
+
+int command_backup(struct tool *tool, int count, char **words)
+{
+    struct backup_options given = {0};
+    int code = read_options(count, words, &given);
+    if (code == EXIT_DONE)
+        code = check_options(&given, count - optind);
+    if (code != EXIT_DONE)
+        return code;
+    const char *path = words[optind];
+    if (given.finds_latest)
+        return print_latest(tool, path);
+    if (given.only_checks)
+        return check_backup(tool, path);
+    if (given.retained == 0)
+        return take_backup(tool, &given.source, path);
+    code = add_to_series(tool, path, given.retained);
+    if (given.metrics != NULL && series_write_metrics(given.metrics, code == EXIT_DONE) != EXIT_DONE)
+        return EXIT_FAILED;
+    return code;
 }

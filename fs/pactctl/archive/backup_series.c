@@ -17,6 +17,7 @@
 
 #define SERIES_NAME  "pactfs-+([0-9])T+([0-9]).+([0-9])Z.backup"
 #define LAST_SUCCESS "pactfs_backup_last_success_timestamp_seconds"
+#define FAILED       "pactfs_backup_failed"
 
 char *series_next_path(const char *directory)
 {
@@ -163,13 +164,28 @@ int series_find_latest(const char *directory, char **path)
     return code;
 }
 
+/* Returns 0 if the file has no such time. */
+static long long read_last_success(const char *path)
+{
+    char line[256];
+    long long seconds = 0;
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return 0;
+    while (fgets(line, sizeof line, file) != NULL)
+        if (bytes_begin_with(bytes_of_text(line), LAST_SUCCESS " "))
+            seconds = strtoll(line + strlen(LAST_SUCCESS), NULL, 10);
+    fclose(file);
+    return seconds;
+}
+
 int series_write_metrics(const char *path, bool has_succeeded)
 {
-    if (!has_succeeded && access(path, F_OK) == 0)
-        return EXIT_DONE;
-    char *text = mem_format("# HELP " LAST_SUCCESS " When the last backup was verified.\n# TYPE " LAST_SUCCESS
-                            " gauge\n" LAST_SUCCESS " %lld\n",
-                            has_succeeded ? (long long)time(NULL) : 0);
+    char *text = mem_format("# HELP " LAST_SUCCESS " When the last backup was verified.\n"
+                            "# TYPE " LAST_SUCCESS " gauge\n" LAST_SUCCESS " %lld\n"
+                            "# HELP " FAILED " Whether the last attempt has failed.\n"
+                            "# TYPE " FAILED " gauge\n" FAILED " %d\n",
+                            has_succeeded ? (long long)time(NULL) : read_last_success(path), !has_succeeded);
     const int error = draft_file_write(path, text, 0644, DRAFT_REPLACES);
     free(text);
     return error == 0 ? EXIT_DONE : fail("%s: %s", path, strerror(error));

@@ -17,7 +17,7 @@ int series_trim(const char *directory, const char *newest, int64_t count);
 /* Finds and verifies the backup with the latest time, of any name and cluster. Fails if that file is damaged, and does
  * not take an older one. Returns an exit code. After a success, the caller frees *path. */
 int series_find_latest(const char *directory, char **path);
-/* Writes the time of the last success for Prometheus. A failure only creates a missing file. Returns an exit code. */
+/* Writes this outcome and the time of the last success for Prometheus. Returns an exit code. */
 int series_write_metrics(const char *path, bool has_succeeded);
 
 #endif

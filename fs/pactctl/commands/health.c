@@ -104,7 +104,13 @@ static json_t *describe_ensemble(const struct message_status *status, FILE *line
                      "members", (json_int_t)status->member_count, "reachable", (json_int_t)reachable);
 }
 
-static int judge_status(const struct tool *tool, const struct message_status *status, bool is_strict)
+/* What a healthy ensemble must have beside a working leader. */
+struct demands {
+    bool is_strict;
+    uint32_t spared; /* the id of a replica that is about to stop; 0: none */
+};
+
+static int judge_status(const struct tool *tool, const struct message_status *status, struct demands demands)
 {
     char reason[NO_QUORUM_BYTES] = "", *text = NULL;
     size_t len;
@@ -113,9 +119,13 @@ static int judge_status(const struct tool *tool, const struct message_status *st
     fputs(reason, line);
     json_t *details = works ? describe_ensemble(status, line) : json_object();
     json_t *attention = list_problems(status, line);
+    status_print_cut_links(line, status, "; ", "");
+    const bool is_needed = works && demands.spared != 0 && !status_can_spare(status, demands.spared);
+    if (is_needed)
+        fprintf(line, "; member %u cannot be spared", demands.spared);
     list_last_copies(status->notice, line, details);
     fclose(line);
-    const bool is_healthy = works && !(is_strict && json_array_size(attention) > 0);
+    const bool is_healthy = works && !is_needed && !(demands.is_strict && json_array_size(attention) > 0);
     json_object_set_new(details, "failure_tolerance", json_integer(status_failure_tolerance(status)));
     json_object_set_new(details, "attention", attention);
     const int code = tell_health(tool, is_healthy, mem_check(text), details);
@@ -125,19 +135,26 @@ static int judge_status(const struct tool *tool, const struct message_status *st
 
 int command_health(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"strict", no_argument, NULL, 'S'}, {0}};
+    static const struct option options[] = {
+        {"strict", no_argument, NULL, 'S'}, {"without", required_argument, NULL, 'W'}, {0}};
     char text[NO_QUORUM_BYTES] = "";
     struct message message;
-    bool is_strict = false;
-    for (int c; (c = option_next(count, words, "+", options)) != -1; is_strict = true)
+    struct demands demands = {0};
+    int64_t id = 0;
+    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
         if (c == '?')
             return usage_if(option_refusal(words[0]));
+        if (c == 'W' && (!parse_number(optarg, &id) || id == 0 || id > LIMIT_REPLICA_ID))
+            return usage("health: --without takes the id of a replica");
+        demands.is_strict |= c == 'S';
+        demands.spared = (uint32_t)id;
+    }
     if (count != optind)
         return WRONG_ARGUMENTS;
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
     if (code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY)
-        code = judge_status(tool, &message.status, is_strict);
+        code = judge_status(tool, &message.status, demands);
     else if (code == EXIT_DONE)
         code = tell_health(tool, false, text, json_object());
     arena_free(arena);

@@ -8,17 +8,27 @@
 #include "proto/codec.h"
 #include "proto/health.h"
 
+static json_t *ids_json(const struct id_set *set)
+{
+    json_t *ids = json_array();
+    for (uint32_t id = 1; id <= LIMIT_REPLICA_ID; id++)
+        if (id_set_has(set, id))
+            json_array_append_new(ids, json_integer(id));
+    return ids;
+}
+
 static json_t *member_json(const struct message_member *member)
 {
     json_t *lag = member->lag < 0 ? json_null() : json_integer(member->lag);
-    return json_pack("{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b,s:I,s:b,s:b}", "id", (json_int_t)member->id, "role",
-                     json_text(member->role.at, member->role.len), "address",
-                     json_text(member->address.at, member->address.len), "zxid", (json_int_t)member->zxid, "lag", lag,
-                     "reachable", member->reachable, "state_version_max", (json_int_t)member->state_version_max,
-                     "clients_state_version", (json_int_t)member->clients_version, "votes", !member->without_vote,
-                     "slow_disk", (member->slow & MEMBER_SLOW_DISK) != 0, "slow_link",
-                     (member->slow & MEMBER_SLOW_LINKS) != 0, "delay_ms", (json_int_t)member->delay_ms, "stalled",
-                     (member->slow & MEMBER_STALLED) != 0, "converted", member_is_converted(member));
+    return json_pack(
+        "{s:I,s:o,s:o,s:I,s:o,s:b,s:I,s:I,s:b,s:b,s:b,s:I,s:b,s:b,s:b,s:o}", "id", (json_int_t)member->id, "role",
+        json_text(member->role.at, member->role.len), "address", json_text(member->address.at, member->address.len),
+        "zxid", (json_int_t)member->zxid, "lag", lag, "reachable", member->reachable, "state_version_max",
+        (json_int_t)member->state_version_max, "clients_state_version", (json_int_t)member->clients_version, "votes",
+        !member->without_vote, "slow_disk", (member->slow & MEMBER_SLOW_DISK) != 0, "slow_link",
+        (member->slow & MEMBER_SLOW_LINKS) != 0, "delay_ms", (json_int_t)member->delay_ms, "stalled",
+        (member->slow & MEMBER_STALLED) != 0, "converted", member_is_converted(member), "snapshot_unloadable",
+        (member->slow & MEMBER_UNLOADABLE) != 0, "cut_links", ids_json(&member->cut_links));
 }
 
 static void print_json(const struct message_status *status)

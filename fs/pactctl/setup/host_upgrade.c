@@ -7,6 +7,7 @@
 #include "fs/pactctl/setup/place.h"
 #include "proto/base/memory.h"
 #include "proto/codec.h"
+#include "proto/health.h"
 #include "proto/os/clock.h"
 
 enum { DEFAULT_PATIENCE_MS = 120000, POLL_MS = 200 };
@@ -78,6 +79,21 @@ static const struct message_member *find_unhealthy(const struct message_status *
     return NULL;
 }
 
+/* Returns whether two other voters cannot reach each other, and so might elect no leader. */
+static bool find_cut_link(const struct message_status *status, uint32_t own, char *reason, size_t reason_len)
+{
+    const struct message_member *end = status->members + status->member_count;
+    for (const struct message_member *one = status->members; one < end; one++)
+        for (const struct message_member *other = one + 1; other < end; other++) {
+            if (one->id == own || other->id == own || one->without_vote || other->without_vote ||
+                !id_set_has(&one->cut_links, other->id))
+                continue;
+            snprintf(reason, reason_len, "replicas %u and %u cannot reach each other", one->id, other->id);
+            return true;
+        }
+    return false;
+}
+
 static bool are_healthy(const struct host *host, enum awaited_members awaited, char *reason, size_t reason_len)
 {
     struct message message;
@@ -89,8 +105,11 @@ static bool are_healthy(const struct host *host, enum awaited_members awaited, c
     if (member != NULL)
         snprintf(reason, reason_len, "replica %u is not healthy (%.*s)", member->id, (int)member->role.len,
                  (const char *)member->role.at);
+    const bool are_well =
+        has_answered && member == NULL &&
+        (awaited == OWN_MEMBER || !find_cut_link(&message.status, host->replica.id, reason, reason_len));
     arena_free(arena);
-    return has_answered && member == NULL;
+    return are_well;
 }
 
 static int await_members(const struct host *host, enum awaited_members awaited, uint64_t patience_ms)

@@ -15,6 +15,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 #include "proto/net/embedded_files.h"
+#include "proto/os/crash_report.h"
 #include "proto/os/descriptors.h"
 #include "replica/view/view_read.h"
 
@@ -247,6 +248,11 @@ static int fetch_with_key(struct tool *tool, struct fetch_options *options, stru
     return error;
 }
 
+static int fail_unloadable(const char *servers)
+{
+    return fail("%s: the replicas' snapshot " UNLOADABLE_ADVICE, servers);
+}
+
 static int fetch_backup(struct tool *tool, bool *stale, struct state **state)
 {
     char text[256], newest[sizeof tool->address] = "";
@@ -260,6 +266,8 @@ static int fetch_backup(struct tool *tool, bool *stale, struct state **state)
     const int error = fetch_with_key(tool, &options, state, text, sizeof text);
     if (error == ERR_OK)
         return EXIT_DONE;
+    if (error == ERR_CORRUPT)
+        return fail_unloadable(options.servers);
     if (error == ERR_NO_QUORUM && stale == NULL)
         return fail("%s: %s; pactctl backup --stale copies the tree of a surviving replica", options.servers,
                     refusal_text(tool, error));
@@ -282,6 +290,8 @@ static int fetch_state(struct tool *tool, const struct moment *moment, struct st
     const int error = fetch_with_key(tool, &options, state, text, sizeof text);
     if (error == ERR_OK)
         return EXIT_DONE;
+    if (error == ERR_CORRUPT && moment == NULL)
+        return fail_unloadable(tool->address);
     if (error == ERR_NOT_SUPPORTED)
         return fail("%s: the replicas are too old to show the past", tool->address);
     if (*text == '\0')

@@ -110,6 +110,11 @@ static void failed(struct replica *replica, int code, const char *cause)
     ensemble_drop(replica, from, code);
 }
 
+static void loader_failed(struct replica *replica, int code)
+{
+    failed(replica, code, code == ERR_CORRUPT ? "it " UNLOADABLE_ADVICE : "");
+}
+
 /* --- receiving --- */
 
 static int begin(struct replica *replica)
@@ -135,7 +140,7 @@ void install_chunk(struct replica *replica, struct bytes chunk)
     }
     code = install_feed(install->loader, chunk.at, chunk.len);
     if (code != ERR_OK)
-        failed(replica, code, "");
+        loader_failed(replica, code);
 }
 
 /* Replaces the old state with the snapshot on disk. After an error, *cause is the store's text. */
@@ -167,7 +172,7 @@ void install_snapshot(struct replica *replica)
     start_release_state(replica); /* Readers may have come since the first chunk. */
     int code = loader_finish(install->loader, &state);
     if (code != ERR_OK) {
-        failed(replica, code, cause);
+        loader_failed(replica, code);
         return;
     }
     install->loader = NULL;
@@ -182,6 +187,7 @@ void install_snapshot(struct replica *replica)
     start_over(replica);
     *install = (struct install){0};
     replica->ensemble.install_failure = (struct install_failure){.health = INSTALL_WELL};
+    replica->history.checkpoint.is_unloadable = false;
     report(REPORT_INFO, "the leader's snapshot is installed: %" PRIu64 " znodes", state_nodes(replica->state));
     members_loaded(replica);
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_SNAPSHOT_DONE, .zxid = zxid});

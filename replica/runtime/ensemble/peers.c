@@ -14,6 +14,7 @@
 #include "replica/runtime/ensemble/members_last_copy.h"
 #include "replica/runtime/ensemble/members_switch.h"
 #include "replica/runtime/ensemble/roster.h"
+#include "replica/runtime/leader/cut_links.h"
 #include "replica/runtime/leader/leader_query.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/leader/status.h"
@@ -279,9 +280,12 @@ void peers_untell(struct replica *replica)
 {
     replica->ensemble.lag = -1;
     replica->ensemble.told_slow = 0;
+    replica->ensemble.told_cut_links = (struct id_set){0};
     for (size_t i = 0; i < replica->ensemble.member_count; i++) {
         replica->ensemble.members[i]->lag = -1;
         replica->ensemble.members[i]->told_slow = 0;
+        replica->ensemble.members[i]->told_cut_links = (struct id_set){0};
+        memset(replica->ensemble.members[i]->misses, 0, sizeof replica->ensemble.members[i]->misses);
         replica->ensemble.members[i]->link.shown_ms = 0;
         *replica->ensemble.members[i]->role = '\0';
     }
@@ -314,6 +318,7 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
     if (decode_message(chunk, replica->request_arena, &message) != ERR_OK || message.kind != MESSAGE_STATUS_REPLY)
         return;
     hear_own(from, &message.status);
+    cut_links_hear(replica, from, &message.status);
     if (replica_leads(replica))
         compare_told(replica, from, &message.status);
     if (!replica->serving || from->id != zab_leader(replica->ensemble.zab))
@@ -324,12 +329,14 @@ static void on_status(struct replica *replica, struct member *from, struct bytes
         if (reported->id == replica->id) {
             replica->ensemble.lag = reported->lag;
             replica->ensemble.told_slow = reported->slow;
+            replica->ensemble.told_cut_links = reported->cut_links;
         }
         if (!member)
             continue;
         member->applied = reported->zxid;
         member->lag = reported->lag;
         member->told_slow = reported->slow;
+        member->told_cut_links = reported->cut_links;
         member->delay_ms = reported->delay_ms;
         member->clients_version = reported->clients_version;
         if (reported->tree_room_bytes != 0) /* A new leader may not have heard from that member yet. */
@@ -433,6 +440,7 @@ void peers_lose(struct replica *replica, struct member *member)
     bool known = member->greeted;
     member->up = member->greeted = false;
     member->report = (struct own_report){0};
+    memset(member->misses, 0, sizeof member->misses);
     if (!known)
         return;
     if (member->id == replica->ensemble.install.peer)

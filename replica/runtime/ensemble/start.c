@@ -44,17 +44,15 @@ static bool progress_due(struct progress *progress)
 
 /* --- a snapshot --- */
 
+/* Returns the reader's error. The loader keeps its own. */
 static int feed_snapshot(struct snapshot_reader *reader, struct snapshot_loader *loader, struct progress *progress)
 {
     uint8_t *piece = mem_alloc(READ_BYTES);
     uint64_t done = 0;
     size_t len = 0;
-    int code = ERR_OK;
-    while (code == ERR_OK) {
-        code = snapshot_reader_next(reader, piece, READ_BYTES, &len);
-        if (code != ERR_OK || len == 0)
-            break;
-        code = install_feed(loader, piece, len);
+    int code;
+    while ((code = snapshot_reader_next(reader, piece, READ_BYTES, &len)) == ERR_OK && len > 0 &&
+           install_feed(loader, piece, len) == ERR_OK) {
         done += len;
         if (progress_due(progress))
             report(REPORT_INFO, "loading the snapshot: %" PRIu64 " of %" PRIu64 " MiB, %" PRIu64 " znodes", done / MIB,
@@ -64,12 +62,14 @@ static int feed_snapshot(struct snapshot_reader *reader, struct snapshot_loader 
     return code;
 }
 
-static int load_snapshot(struct snapshot_reader *reader, struct progress *progress, struct state **state)
+static int load_snapshot(struct replica *replica, struct snapshot_reader *reader, struct progress *progress)
 {
     struct snapshot_loader *loader = loader_new();
     int code = feed_snapshot(reader, loader, progress);
-    if (code == ERR_OK)
-        code = loader_finish(loader, state);
+    if (code == ERR_OK && (code = loader_finish(loader, &replica->state)) == ERR_CORRUPT) {
+        snapshot_reader_refuse(reader);
+        replica->history.checkpoint.is_unloadable = true;
+    }
     if (code != ERR_OK)
         loader_free(loader);
     return code;
@@ -93,7 +93,7 @@ static int load_newest(struct replica *replica, struct progress *progress, uint6
         before = snapshot_reader_zxid(reader);
         if (*newest == 0)
             *newest = before;
-        code = load_snapshot(reader, progress, &replica->state);
+        code = load_snapshot(replica, reader, progress);
         snapshot_reader_close(reader);
         if (code == ERR_OK)
             return ERR_OK;
@@ -152,12 +152,14 @@ static int replay_entry(struct replica *replica, struct history *history, uint64
         return ERR_CORRUPT;
     if (!replica_knows(replica, &entry))
         return ERR_BAD_FORMAT;
+    crash_report_set_zxid(zxid);
     note_change(replica, history, &entry);
     audit_keep_applying(replica, &entry);
     state_watch(replica->state, subscriptions_touches(replica->mounts.subscriptions));
     state_apply(replica->state, &entry, &result, &replica->changes);
     audit_keep_replayed(replica, &entry, &result);
     subscriptions_remember(replica->mounts.subscriptions, &replica->changes);
+    crash_report_set_zxid(0);
     priority_give_way();
     return ERR_OK;
 }

@@ -1,7 +1,10 @@
 /* Snapshots of the state on disk: the cursor is read in slices on the loop, each slice is written by a worker, and
  * serving goes on between them.
  *
- *   much log since the last one, or little space ─► slice ─► worker writes ─► slice … ─► worker commits ─► purge */
+ *   much log since the last one, or little space ─► slice ─► worker writes ─► slice … ─► worker commits ─► purge
+ *
+ * The worker commits only a snapshot whose records the loader accepts. A whole load would triple the time and double
+ * the memory. So the worker loads the whole tree only after a refusal, whose cause may be in how the records fit. */
 #include "replica/runtime/history/checkpoint.h"
 
 #include <assert.h>
@@ -10,6 +13,7 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
+#include "replica/backup/loadable.h"
 #include "replica/backup/store_snapshot.h"
 #include "replica/runtime/history/audit_keep.h"
 #include "replica/runtime/history/disk_room.h"
@@ -29,8 +33,22 @@ static void end(struct checkpoint *checkpoint)
         snapshot_end(checkpoint->cursor);
     checkpoint->cursor = NULL;
     checkpoint->writer = NULL;
+    loader_free(checkpoint->loader);
+    checkpoint->loader = NULL;
     free(checkpoint->slice);
     checkpoint->slice = NULL;
+}
+
+static void report_unloadable(struct replica *replica)
+{
+    struct checkpoint *checkpoint = &replica->history.checkpoint;
+    char cause[LIMIT_TEXT_BYTES];
+    loadable_explain(replica->state, loader_refused_id(checkpoint->loader), cause, sizeof cause);
+    report(REPORT_ERROR,
+           "a new snapshot does not load, which is a bug: %s. The older snapshots and the log are "
+           "kept; " SEE_ALL_FAIL_ALIKE,
+           cause);
+    checkpoint->is_unloadable = true;
 }
 
 /* Abandons the snapshot and retries: at once if history can make room for it, and otherwise later. The log is still
@@ -39,11 +57,14 @@ static void abandon_snapshot(struct replica *replica, int code)
 {
     struct checkpoint *checkpoint = &replica->history.checkpoint;
     const char *cause = store_writer_error(replica->store);
+    if (code == ERR_INVALID)
+        report_unloadable(replica);
     end(checkpoint);
     if (code == ERR_NO_SPACE && store_drop_history(replica->store))
         return;
-    report(REPORT_ERROR, "writing a snapshot failed: %s; retrying in %d s", cause && *cause ? cause : error_text(code),
-           RETRY_MS / 1000);
+    if (code != ERR_INVALID)
+        report(REPORT_ERROR, "writing a snapshot failed: %s; retrying in %d s",
+               cause && *cause ? cause : error_text(code), RETRY_MS / 1000);
     checkpoint->not_before_ms = clock_ms() + RETRY_MS;
     checkpoint->awaited_bytes = UINT64_MAX;
     if (code == ERR_NO_SPACE)
@@ -76,6 +97,7 @@ static void finish(struct replica *replica)
     report(REPORT_INFO, "snapshot at zxid %" PRIx64 ": %" PRIu64 " znodes in %" PRIu64 " ms", zxid, nodes,
            clock_ms() - checkpoint->begun_ms);
     checkpoint->written_bytes = checkpoint->read_bytes;
+    checkpoint->is_unloadable = false;
     end(checkpoint);
     disk_room_make(replica);
     replica->retry_ms = 0; /* If the disk was full, it may have space now. */
@@ -88,9 +110,10 @@ static void work(uv_work_t *request)
     struct checkpoint *checkpoint = request->data;
     audit_keep_write(CONTAINER_OF(checkpoint, struct replica, history.checkpoint));
     if (checkpoint->slice_len == 0)
-        checkpoint->code = snapshot_writer_commit(checkpoint->writer);
+        checkpoint->code = store_snapshot_commit(checkpoint->writer, checkpoint->loader);
     else
-        checkpoint->code = snapshot_writer_add(checkpoint->writer, checkpoint->slice, checkpoint->slice_len);
+        checkpoint->code =
+            store_snapshot_add(checkpoint->writer, checkpoint->loader, checkpoint->slice, checkpoint->slice_len);
     uv_sem_post(&checkpoint->written);
 }
 
@@ -165,7 +188,7 @@ static bool wanted(const struct replica *replica, uint64_t now_ms)
     return !checkpoint->cursor && checkpoint->slice_state == SLICE_NONE && has_news(replica) &&
            !replica->ensemble.install.writer &&
            (now_ms >= checkpoint->not_before_ms || store_room_bytes(replica->store) >= checkpoint->awaited_bytes) &&
-           (makes_room(replica) || is_due(replica));
+           (makes_room(replica) || is_due(replica) || checkpoint->is_unloadable);
 }
 
 void checkpoint_tick(struct replica *replica, uint64_t now_ms)
@@ -181,6 +204,7 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     checkpoint->not_before_ms = 0;
     disk_room_make(replica);
     checkpoint->slice = mem_alloc(SLICE_BYTES);
+    checkpoint->loader = checkpoint->is_unloadable ? loader_new() : loader_new_checking();
     int code = snapshot_writer_begin(replica->store, snapshot_zxid(checkpoint->cursor), &checkpoint->writer);
     if (code != ERR_OK) {
         abandon_snapshot(replica, code);
@@ -222,7 +246,8 @@ static bool worthwhile(const struct replica *replica)
 void checkpoint_last(struct replica *replica)
 {
     const uint64_t begun_ms = clock_ms();
-    if (replica->history.checkpoint.none_at_end || !has_news(replica) || !worthwhile(replica))
+    const struct checkpoint *checkpoint = &replica->history.checkpoint;
+    if (checkpoint->none_at_end || checkpoint->is_unloadable || !has_news(replica) || !worthwhile(replica))
         return;
     struct snapshot_cursor *cursor = snapshot_begin(replica->state);
     assert(cursor); /* nobody reads one any more */

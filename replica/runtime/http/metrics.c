@@ -104,6 +104,8 @@ void metrics_print(const struct replica *replica, FILE *to)
                   replica->full || install->code == ERR_NO_SPACE);
     figures_gauge(to, "snapshot_install_failing", "Whether this replica cannot store the leader's snapshot.",
                   install->health != INSTALL_WELL);
+    figures_gauge(to, "snapshot_unloadable", "Whether this replica's last snapshot does not load.",
+                  replica->history.checkpoint.is_unloadable);
     figures_counter(to, "history_drops_total", "How often lack of space or damage has shortened the history.",
                     store_history_losses(replica->store));
     figures_gauge(to, "epoch", "The number of the leader's term.", status->epoch);

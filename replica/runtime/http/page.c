@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <time.h>
 
+#include "proto/health.h"
 #include "replica/runtime/http/html.h"
 #include "replica/runtime/http/metrics.h"
 #include "replica/runtime/http/page_hosts.h"
@@ -105,6 +106,8 @@ static void print_member(FILE *to, const struct message_member *member, uint32_t
     print_bytes(to, member->role);
     fputs(member->slow & MEMBER_SLOW_DISK ? " <small>slow disk</small>" : "", to);
     fputs(member->slow & MEMBER_SLOW_LINKS ? " <small>slow link</small>" : "", to);
+    fputs(member->slow & MEMBER_UNLOADABLE ? " <small>snapshot does not load</small>" : "", to);
+    fputs(id_set_is_empty(&member->cut_links) ? "" : " <small>cut link</small>", to);
     fputs("</td><td data-is=\"Address\">", to);
     print_bytes(to, member->address);
     fputs("</td><td data-is=\"Entries behind\">", to);

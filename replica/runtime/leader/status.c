@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "replica/runtime/history/restore.h"
+#include "replica/runtime/leader/cut_links.h"
 #include "replica/runtime/leader/members.h"
 #include "replica/runtime/loop/attachment.h"
 #include "replica/runtime/loop/pipeline.h"
@@ -119,6 +120,7 @@ static void repeat(const struct replica *replica, const struct member *member, s
     else
         quote(replica, member, to);
     to->lag = member->lag;
+    to->cut_links = member->told_cut_links;
 }
 
 /* A member that waits for its disk also acknowledges late, which is not the fault of its link. The leader takes only
@@ -138,6 +140,7 @@ static uint32_t own_slow(const struct replica *replica)
     return (ensemble->told_slow & MEMBER_SLOW_LINK) | (ensemble->slow.has_slow_disk ? MEMBER_SLOW_DISK : 0u) |
            (progress_lags(&replica->progress) ? MEMBER_LAGS : 0u) |
            (progress_trouble(&replica->progress) ? MEMBER_STALLED : 0u) |
+           (replica->history.checkpoint.is_unloadable ? MEMBER_UNLOADABLE : 0u) |
            (zab_had_slow_links(ensemble->zab) ? MEMBER_RESIGNED : 0u);
 }
 
@@ -213,6 +216,7 @@ static size_t members_of(const struct replica *replica, struct message_member *m
                                                .lag = replica_leads(replica) ? 0 : replica->ensemble.lag,
                                                .reachable = true,
                                                .slow = own_slow(replica),
+                                               .cut_links = replica->ensemble.told_cut_links,
                                                .delay_ms = progress_delay_ms(replica),
                                                .state_version_max = replica->state_version_max,
                                                .tree_room_bytes = replica->leader.tree_room.own_bytes,
@@ -220,6 +224,8 @@ static size_t members_of(const struct replica *replica, struct message_member *m
     qsort(members, count, sizeof *members, compare_member_ids);
     if (logged) /* All founding members vote. */
         mark_votes(&list, members, count);
+    if (replica_leads(replica))
+        cut_links_mark(replica, members, count);
     return count;
 }
 

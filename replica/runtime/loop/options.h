@@ -61,8 +61,8 @@ struct replica_options {
     uint64_t snapshot_every_entries;
     struct replica_history history;
     /*
-     * The process's memory sets the default limit of the tree, and is watched (memory_watch.h). If this is false, the
-     * replica reports nothing about its memory to the others.
+     * The process's memory sets the default limit of the tree, and is watched (memory_watch.h), and a crash is
+     * explained (crash_report.h). If this is false, the replica reports nothing about its memory to the others.
      */
     bool watches_memory;
     bool needs_space;  /* The replica counts as full until an epoch can be made durable. */

@@ -215,11 +215,13 @@ static bool apply(struct replica *replica, struct bytes bytes)
         return false;
     }
     const uint64_t from_ns = clock_ns();
+    crash_report_set_zxid(entry.zxid);
     replica->applying(replica, &entry);
     state_watch(replica->state, subscriptions_touches(replica->mounts.subscriptions));
     state_apply(replica->state, &entry, &result, &replica->changes);
     note_times(replica, &entry, from_ns);
     replica->applied(replica, &entry, &result);
+    crash_report_set_zxid(0);
     priority_give_way();
     return true;
 }

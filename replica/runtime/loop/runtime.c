@@ -82,6 +82,17 @@ void replica_fail(struct replica *replica, int code, const char *what)
 
 /* --- what is not allowed --- */
 
+void replica_explain_crash(struct crash crash)
+{
+    if (crash.lacks_memory)
+        report(REPORT_ERROR, "out of memory: the replica ends. Give it more memory before it starts again; "
+                             "see MEMORY in pactfs-operations(7)");
+    if (crash.zxid != 0)
+        report(REPORT_ERROR,
+               "the replica has crashed in the entry at zxid 0x%" PRIx64 ". If that happens again, " SEE_ALL_FAIL_ALIKE,
+               crash.zxid);
+}
+
 void replica_denied(struct replica *replica, const char *who, const char *what)
 {
     uint64_t now_ms = clock_ms();

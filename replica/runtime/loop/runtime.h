@@ -27,6 +27,7 @@
 #include "proto/net/mesh.h"
 #include "proto/net/port.h"
 #include "proto/os/clock.h"
+#include "proto/os/crash_report.h"
 #include "proto/os/report.h"
 #include "proto/peer.h"
 #include "replica/runtime/loop/clocks_state.h"
@@ -171,9 +172,11 @@ struct member {
     int64_t lag;              /* -1: not known */
     char role[16];            /* empty if not reported in this term */
     struct own_report report;
-    uint32_t own_slow, told_slow; /* enum member_slow, as the member and as the leader last reported it */
-    uint32_t delay_ms;            /* as the member or the leader last reported it */
-    bool sends_beacons;           /* as in struct peer_hello */
+    uint8_t misses[LIMIT_REPLICA_ID + 1]; /* by id: in so many reports in a row, it has not reached that member */
+    uint32_t own_slow, told_slow;         /* enum member_slow, as the member and as the leader last reported it */
+    struct id_set told_cut_links;         /* as the leader last reported them */
+    uint32_t delay_ms;                    /* as the member or the leader last reported it */
+    bool sends_beacons;                   /* as in struct peer_hello */
     struct member_link link;
     uint64_t heard_ms;      /* when its last message came */
     enum compared compared; /* the result of comparing its state with this leader's, on this link */
@@ -216,7 +219,7 @@ struct disk_room {
 /* Where the slice of a snapshot is that was given to the worker last. */
 enum slice_state {
     SLICE_NONE,
-    SLICE_WORKING, /* The worker owns the writer and the slice. */
+    SLICE_WORKING, /* The worker owns the writer, the loader and the slice. */
     SLICE_AWAITED, /* checkpoint_stop has taken the result, but the loop still owns the request. */
 };
 
@@ -224,11 +227,13 @@ enum slice_state {
 struct checkpoint {
     struct snapshot_cursor *cursor; /* NULL if no snapshot is in progress */
     struct snapshot_writer *writer;
+    struct snapshot_loader *loader; /* checks each slice before the slice is written */
     uint8_t *slice;
     size_t slice_len; /* 0 at the end, when the worker commits the snapshot */
     int code;
     enum slice_state slice_state;
     bool none_at_end;
+    bool is_unloadable;     /* The loader has refused a snapshot, and no later one has passed. */
     uint64_t every_entries; /* the number of entries between two snapshots; 0: see snapshot_due.h */
     uint64_t read_bytes;    /* of the snapshot in progress, so far */
     uint64_t written_bytes; /* the size of the last snapshot that this process has finished */
@@ -329,7 +334,8 @@ struct ensemble_part {
     char *last_copy;                        /* the path of that file (members_last_copy.h); owned; NULL: none */
     uint64_t last_copy_due_ms;              /* when to check that the file still exists */
     struct slow_parts slow;
-    uint32_t told_slow; /* enum member_slow of this replica, as the leader last reported it */
+    uint32_t told_slow;           /* enum member_slow of this replica, as the leader last reported it */
+    struct id_set told_cut_links; /* likewise */
     struct compare_marks marks;
     struct install install;
     struct install_failure install_failure;
@@ -429,6 +435,7 @@ void replica_watch(struct replica *replica, uv_poll_t *poll, int fd, bool *polli
 void replica_fail(struct replica *replica, int code, const char *what);
 /* Works like replica_fail, for a failure that the store's error does not explain. */
 void replica_give_up(struct replica *replica, int code, const char *why);
+void replica_explain_crash(struct crash crash); /* for crash_report_install */
 
 /* Counts a denied request or link. Reports are rate-limited, so that a client cannot flood the log. `who` names the
  * client in the report. */

@@ -2,6 +2,7 @@
  * come, and how they fit together at the end. */
 #include "replica/state/load/loader.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,12 +34,22 @@ struct snapshot_loader {
     uint8_t *pending; /* the beginning of a record whose end has not come */
     size_t pending_len, pending_capacity;
     struct pager *pager; /* takes the znodes in place of `orphans`; may be NULL */
+    bool only_checks;    /* The znodes are freed at once. */
+    uint64_t freed;      /* how many have been */
+    uint64_t refused_id; /* as loader_refused_id returns it */
 };
 
 struct snapshot_loader *loader_new(void)
 {
     struct snapshot_loader *loader = mem_new(sizeof *loader);
     loader->state = state_blank();
+    return loader;
+}
+
+struct snapshot_loader *loader_new_checking(void)
+{
+    struct snapshot_loader *loader = loader_new();
+    loader->only_checks = true;
     return loader;
 }
 
@@ -62,6 +73,11 @@ void loader_use_pager(struct snapshot_loader *loader, struct pager *pager)
 uint64_t loader_nodes(const struct snapshot_loader *loader)
 {
     return loader->count;
+}
+
+uint64_t loader_refused_id(const struct snapshot_loader *loader)
+{
+    return loader->refused_id;
 }
 
 /* --- records --- */
@@ -112,6 +128,11 @@ static int load_node(struct snapshot_loader *loader, struct bytes payload)
     }
     loader->state->nodes_sum += digest_head((struct bytes){payload.at, head_len});
     loader->state->tree_bytes += node_cost(node);
+    if (loader->only_checks) {
+        node_free(node);
+        loader->freed++;
+        return ERR_OK;
+    }
     if (loader->pager != NULL) {
         pager_take(loader->pager, node, parent);
         return ERR_OK;
@@ -199,7 +220,10 @@ static int take_record(struct snapshot_loader *loader, struct bytes from, size_t
     if (in.bad)
         return ERR_OK;
     *len = RECORD_FRAME_BYTES + payload_len;
-    return read_record(loader, kind, payload);
+    const int code = read_record(loader, kind, payload);
+    if (code != ERR_OK && kind == RECORD_NODE)
+        loader->refused_id = get_u64(&(struct reader){payload.at, payload.len, false});
+    return code;
 }
 
 static int take_records(struct snapshot_loader *loader, struct bytes *from)
@@ -396,10 +420,17 @@ static bool assemble_tree(struct snapshot_loader *loader)
     return true;
 }
 
+static bool place_nodes(struct snapshot_loader *loader)
+{
+    if (loader->only_checks)
+        return loader->freed == loader->nodes;
+    return loader->pager != NULL ? pager_attach(loader->pager, loader->state, loader->nodes) : assemble_tree(loader);
+}
+
 static bool assemble(struct snapshot_loader *loader)
 {
     struct state *state = loader->state;
-    if (loader->pager != NULL ? !pager_attach(loader->pager, state, loader->nodes) : !assemble_tree(loader))
+    if (!place_nodes(loader))
         return false;
     state->sessions_sum = digest_all_sessions(state);
     if (!lock_adopt_all(state))
@@ -407,11 +438,17 @@ static bool assemble(struct snapshot_loader *loader)
     return state_digest(state) == loader->digest;
 }
 
-int loader_finish(struct snapshot_loader *loader, struct state **state)
+int loader_check_end(struct snapshot_loader *loader)
 {
     if (loader->code == ERR_OK && (!loader->ended || loader->pending_len > 0 || !assemble(loader)))
         loader->code = ERR_CORRUPT;
-    if (loader->code != ERR_OK)
+    return loader->code;
+}
+
+int loader_finish(struct snapshot_loader *loader, struct state **state)
+{
+    assert(!loader->only_checks);
+    if (loader_check_end(loader) != ERR_OK)
         return loader->code;
     *state = loader->state;
     loader->state = NULL;

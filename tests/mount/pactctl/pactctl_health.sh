@@ -48,7 +48,7 @@ start_replica 1
 start_replica 2
 SERVERS=127.0.0.1:${CLIENT_PORTS[1]},127.0.0.1:${CLIENT_PORTS[2]}
 check "two are enough" eventually is_healthy
-exits 2 "health takes [--strict]" ctl health now
+exits 2 "health takes [--strict] [--without ID]" ctl health now
 exits 2 "not an address" "$PACT_BIN/pactctl" -s nothing health
 stop_ensemble
 finish
