@@ -7,7 +7,7 @@ set -euo pipefail
 script=$(realpath "$0")
 cd "$(dirname "$0")/../../.."
 if (($# == 0)); then
-    for page in ${PAGES:-README.md docs/from-etcd.md $(grep -rlx '```console' docs | sort)}; do
+    for page in ${PAGES:-README.md $(grep -rlx '```console' docs | sort)}; do
         # Some examples wait in a loop. setsid keeps their job control away from the terminal.
         timeout -s KILL 180 unshare --mount --propagation private --net --pid --fork --kill-child --mount-proc \
             setsid "$script" "$page" || { status=$? && echo "$page has ended with status $status" && exit "$status"; }
@@ -43,23 +43,8 @@ set +eu +o pipefail -m # A reader's shell has these settings.
 # shellcheck source=tests/mount/manual/console.common
 . "$root/tests/mount/manual/console.common"
 
-# Runs the script that copies the keys of an etcd, with a stand-in for etcdctl.
-copy_from_etcd() {
-    cat >"$scratch/bin/etcdctl" <<'END'
-#!/bin/bash
-declare -A keys=([/app]=all [/app/name]=batman ['/app/two words']=x [plain]=y)
-case $* in
-'get --prefix  --keys-only') printf '%s\n\n' "${!keys[@]}" ;;
-'get --print-value-only -- '*) echo "${keys[$4]}" ;;
-*) exit 1 ;;
-esac
-END
-    chmod +x "$scratch/bin/etcdctl"
-    check "$("$root/tests/mount/support/example" from-etcd.md etcdctl)" ''
-    check "cat app/.pact/data app/name 'app/two words' plain" $'all\nbatman\nx\ny'
-}
-
-# Runs the script that copies the keys of a Consul twice, with a stand-in for consul. A key that ends with a slash is a folder.
+# Runs the script that copies the keys of a Consul twice, with a stand-in for consul, which Debian lacks. A key that ends with a
+# slash is a folder.
 copy_from_consul() {
     cat >"$scratch/bin/consul" <<'END'
 #!/bin/bash
@@ -97,7 +82,6 @@ README.md)
     check 'examples/quickstart --stop; pgrep -a -r D,R,S ^pact' 'Unmounted … with examples/quickstart.'
     ;;
 docs/from-consul.md) copy_from_consul ;;
-docs/from-etcd.md) copy_from_etcd ;;
 docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
 esac
 [[ $page != README.md ]] || ((commands >= 9)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
