@@ -70,6 +70,8 @@ static void take_tls(const struct raw *raw, struct options *options)
         value_error("zookeeper-crl", "this option needs --zookeeper-ca");
     if (port_tls_open(&files, &options->tls, text, sizeof text) != ERR_OK)
         value_error("zookeeper-tls", "%s", text);
+    if (raw->check)
+        port_tls_warn(options->tls);
 }
 
 /* Parses MIN-MAX. */

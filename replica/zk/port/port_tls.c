@@ -14,6 +14,7 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/memory.h"
+#include "replica/zk/port/port_authorities.h"
 #include "replica/zk/port/port_revocation.h"
 #include "replica/zk/port/port_subject.h"
 
@@ -247,6 +248,12 @@ int port_tls_open(const struct port_tls_files *files, struct port_tls **out, cha
 bool port_tls_checks_clients(const struct port_tls *tls)
 {
     return tls->paths[AUTHORITIES] != NULL;
+}
+
+void port_tls_warn(const struct port_tls *tls)
+{
+    if (port_tls_checks_clients(tls))
+        authorities_warn(tls->context, tls->paths[AUTHORITIES]);
 }
 
 void port_tls_close(struct port_tls *tls)

@@ -26,6 +26,9 @@ int port_tls_open(const struct port_tls_files *files, struct port_tls **tls, cha
 void port_tls_close(struct port_tls *tls); /* NULL is allowed */
 /* Returns whether clients need a certificate, which gives them an id of the scheme "x509". */
 bool port_tls_checks_clients(const struct port_tls *tls);
+/* Writes a warning to standard error for each authority whose clients would all be refused now. No other thread may use
+ * `tls`. */
+void port_tls_warn(const struct port_tls *tls);
 
 enum port_tls_renewal { PORT_TLS_SAME, PORT_TLS_RENEWED, PORT_TLS_BROKEN };
 
