@@ -1,6 +1,6 @@
 """Sends the same random requests to pactd and to ZooKeeper, and compares the replies and the events.
 
-Usage: zookeeper_compare.py PACTD-PORT ZOOKEEPER-PORT STEPS SEED...
+Usage: zookeeper_compare.py PACTD-PORT ZOOKEEPER-PORT RELEASE STEPS SEED...
 
 The requests avoid the known differences, or `agree` allows for them. zookeeper_differences.py shows each of them.
 """
@@ -219,13 +219,15 @@ def failure_of(request, reply):
     return failures[0] if failures else (None, None, 0)
 
 
-def agree(request, ours, theirs):
+def agree(release, request, ours, theirs):
     """Allows for the differences that pactfs-zookeeper(7) lists under "Replies and events"."""
     (op, index, our_error), (_, their_index, their_error) = failure_of(request, ours), failure_of(request, theirs)
     if our_error in (BAD_ARGUMENTS, INVALID_ACL):
         return their_error != 0 and their_index <= index
     if (op, our_error, their_error) in (('exists', NO_NODE, BAD_ARGUMENTS), ('delete', NO_NODE, NO_AUTH)):
         return index == their_index
+    if release != '3.8.0':
+        return ours == theirs
     if (op, our_error) == ('checkWatches', NO_WATCHER):
         return their_error in (0, NO_WATCHER)
     if request[0] == 'multi' and not our_error:
@@ -239,7 +241,8 @@ class TreesDiffer(Exception):
 
 
 class Comparison:
-    def __init__(self, ports, seed):
+    def __init__(self, ports, release, seed):
+        self.release = release
         self.pactd, self.zookeeper = self.servers = [Server(port) for port in ports]
         self.source, self.history = Requests(seed, '/seed%d' % seed), []
 
@@ -251,15 +254,16 @@ class Comparison:
         return (request[1 + index] if request[0] == 'multi' else request)[1] in self.zookeeper.ask(who, [('getEphemerals', '/')])[0][0]
 
     def step(self, who, requests, their_requests=None):
-        """Where pactd refuses an exists, ZooKeeper must refuse a getData."""
+        """Where pactd refuses an exists, ZooKeeper 3.8.0 must refuse a getData."""
         self.history.append('client %d: %r' % (who, requests))
         ours, our_events = self.pactd.step(who, requests)
         theirs, their_events = self.zookeeper.step(who, their_requests or [
-            ('getData', *request[1:]) if (request[0], reply) == ('exists', NO_AUTH) else request for request, reply in zip(requests, ours)])
+            ('getData', *request[1:]) if (self.release, request[0], reply) == ('3.8.0', 'exists', NO_AUTH) else request
+            for request, reply in zip(requests, ours)])
         for request, *replies in zip(requests, ours, theirs):
-            if not agree(request, *replies) and self.deletes_own_ephemeral(who, request, replies[1]):
+            if not agree(self.release, request, *replies) and self.deletes_own_ephemeral(who, request, replies[1]):
                 raise TreesDiffer
-            assert agree(request, *replies), 'the replies to %r\npactd:     %r\nZooKeeper: %r' % (request, *replies)
+            assert agree(self.release, request, *replies), 'the replies to %r\npactd:     %r\nZooKeeper: %r' % (request, *replies)
         assert our_events == their_events, 'the events of %s\npactd:     %r\nZooKeeper: %r' % (self.history[-1], our_events, their_events)
         self.source.learn(requests, ours)
 
@@ -289,9 +293,9 @@ class Comparison:
                 self.random_step()
 
 
-def compare(ports, seed, steps):
+def compare(ports, release, seed, steps):
     """Returns whether the servers agree. Prints the history if they do not."""
-    comparison = Comparison(ports, seed)
+    comparison = Comparison(ports, release, seed)
     try:
         comparison.run(steps)
     except TreesDiffer:
@@ -306,4 +310,4 @@ def compare(ports, seed, steps):
 
 
 if __name__ == '__main__':
-    sys.exit(not all([compare(sys.argv[1:3], int(seed), int(sys.argv[3])) for seed in sys.argv[4:]]))
+    sys.exit(not all([compare(sys.argv[1:3], sys.argv[3], int(seed), int(sys.argv[4])) for seed in sys.argv[5:]]))
