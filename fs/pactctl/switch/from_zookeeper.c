@@ -1,9 +1,9 @@
 /* from-zookeeper: gives the state of this host's ZooKeeper to its replica. switch.h has the positions. */
 #include <inttypes.h>
 
-#include "fs/pactctl/setup/config_check.h"
 #include "fs/pactctl/switch/commands.h"
 #include "fs/pactctl/switch/new_tree.h"
+#include "fs/pactctl/switch/pactd_check.h"
 #include "fs/pactctl/switch/phases.h"
 #include "fs/pactctl/switch/quorums.h"
 #include "fs/pactctl/switch/run.h"
@@ -168,7 +168,7 @@ static int fence_and_convert(struct switch_run *run, struct heritage *heritage)
 static int check_configurations(struct switch_run *run)
 {
     switch_check_zoo_dirs(run);
-    zoo_query_serves(&run->cfg.client, &run->served_zxid);
+    zoo_query_serves(&run->cfg.client, &run->served);
     for (size_t i = 0; i < run->zoo_dir_count; i++)
         if (run->zoo_dirs[i].state == ZOO_MISSING)
             return fail("%s is missing", run->zoo_dirs[i].path);
@@ -178,9 +178,7 @@ static int check_configurations(struct switch_run *run)
     if (run->cfg.server_count > 1 && release == ZOO_RELEASE_BELOW_3_5)
         findings_add(&run->findings, WARNING,
                      "this host has run ZooKeeper 3.4 or earlier; the way back needs 3.5 or later");
-    if (servers_has_replica_unit(run) &&
-        config_check(run->host, run->host->dir.files[FILE_PACTD_CONF].old) != EXIT_DONE)
-        run->findings.refusals++;
+    pactd_check(run);
     return run->is_trial ? EXIT_DONE : findings_code(&run->findings);
 }
 

@@ -149,21 +149,33 @@ static json_t *read_server(const char *process, const char *cfg_path, const char
     return settings;
 }
 
+static bool is_in_other_network(const char *process)
+{
+    struct stat its, own;
+    char *path = mem_format("%s/ns/net", process);
+    const bool differs = stat(path, &its) == 0 && stat("/proc/self/ns/net", &own) == 0 && its.st_ino != own.st_ino;
+    free(path);
+    return differs;
+}
+
 /* Any user can start a process with such arguments, so the owner is checked. A wrapper such as sudo repeats the
  * server's arguments, and may lack its environment. Its pid is usually lower, so the last match counts. */
-json_t *java_process_options(const char *cfg_path, const char *data_dir, json_t *unread)
+json_t *java_process_options(const char *cfg_path, const char *data_dir, json_t *unread, bool *has_own_network)
 {
     struct stat owner;
     glob_t processes;
     char *files = mem_format("%s/version-2", data_dir);
     const uid_t user = stat(files, &owner) == 0 ? owner.st_uid : 0;
     free(files);
+    *has_own_network = false;
     if (glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &processes) != 0)
         return NULL;
     json_t *options = NULL;
-    for (size_t i = processes.gl_pathc; i-- > 0 && options == NULL;)
+    for (size_t i = processes.gl_pathc; i-- > 0 && options == NULL;) {
         if (stat(processes.gl_pathv[i], &owner) == 0 && (owner.st_uid == 0 || owner.st_uid == user))
             options = read_server(processes.gl_pathv[i], cfg_path, data_dir, unread);
+        *has_own_network = options != NULL && is_in_other_network(processes.gl_pathv[i]);
+    }
     globfree(&processes);
     return options;
 }

@@ -2,86 +2,15 @@
 
 #include <inttypes.h>
 #include <strings.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-#include "fs/pactctl/switch/servers.h"
+#include "fs/pactctl/switch/proposals.h"
+#include "fs/pactctl/switch/settings_ports.h"
+#include "fs/pactctl/switch/settings_sasl.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
-#include "replica/zk/secrets/jaas.h"
-#include "replica/zk/secrets/secret_file.h"
 
-#define SOME_FILE "FILE"
-#define ANY_IPV4  "0.0.0.0"
-#define ANY_IP    "[::]"
-
-enum { DEFAULT_TICK_MS = 3000, MIN_TIMEOUT_TICKS = 2, MAX_TIMEOUT_TICKS = 20, VALUE_BYTES = 512 };
-
-/* Without its unit, the replica may get further options on its command line. */
-static enum finding kind_of_lack(const struct switch_run *run, enum finding kind)
-{
-    return servers_has_replica_unit(run) ? kind : WARNING;
-}
-
-static void report_lack(struct switch_run *run, enum finding kind, const char *name, const char *value)
-{
-    if (run->host != NULL)
-        findings_add_named(&run->findings, kind_of_lack(run, kind), name, "pactd.conf lacks %s = %s", name, value);
-}
-
-/* The operator may choose other files and limits than the proposed ones, but no other flags or names of principals. */
-static bool has_setting(const struct switch_run *run, const char *name, const char *value)
-{
-    char own[PATH_MAX];
-    bool is_on = false;
-    if (!switch_read_own_setting(run, name, own))
-        return false;
-    if (strcmp(name, "zookeeper-sasl-remove") == 0)
-        return !strstr(own, "host") == !strstr(value, "host") && !strstr(own, "realm") == !strstr(value, "realm");
-    return strcmp(value, "yes") != 0 || (switch_parse(own, &is_on) == ERR_OK && is_on);
-}
-
-/* `kind` says how bad it is if pactd.conf lacks the setting. A value of NULL adds nothing. */
-static void propose_setting(struct switch_run *run, enum finding kind, const char *name, const char *value)
-{
-    if (value == NULL || json_object_get(run->settings, name) != NULL)
-        return;
-    json_object_set_new(run->settings, name, json_text(value, strlen(value)));
-    if (!has_setting(run, name, value))
-        report_lack(run, kind, name, value);
-}
-
-static bool has_ipv6(void)
-{
-    const int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd >= 0)
-        close(fd);
-    return fd >= 0;
-}
-
-/* To Java, 0.0.0.0 means all addresses of IPv6 too. */
-static const char *listening_host(const struct zoo_cfg *cfg, const struct zoo_address *address)
-{
-    if (*address->host != '\0' && strcmp(address->host, ANY_IPV4) != 0)
-        return address->host;
-    return has_ipv6() && !zoo_cfg_is_on(cfg, "-Djava.net.preferIPv4Stack") ? ANY_IP : ANY_IPV4;
-}
-
-static void propose_port(struct switch_run *run, const char *name, const struct zoo_address *address)
-{
-    char value[VALUE_BYTES], own[PATH_MAX];
-    snprintf(value, sizeof value, "%s:%u", listening_host(&run->cfg, address), address->port);
-    propose_setting(run, DOUBT, name, value);
-    if (!switch_read_own_setting(run, name, own))
-        return;
-    const char *colon = strrchr(own, ':');
-    if (strtoul(colon != NULL ? colon + 1 : own, NULL, 10) != address->port)
-        report_lack(run, DOUBT, name, value);
-    else if (strcmp(own, value) != 0 && !bytes_begin_with(bytes_of_text(own), ANY_IP))
-        findings_add(&run->findings, WARNING,
-                     "pactd.conf has %s = %s, but clients may use other addresses: ZooKeeper has %s", name, own, value);
-}
+enum { DEFAULT_TICK_MS = 3000, MIN_TIMEOUT_TICKS = 2, MAX_TIMEOUT_TICKS = 20 };
 
 /* Each of these settings keeps the ports of an empty cluster closed. A replica that has given its data back cannot
  * start. */
@@ -171,112 +100,49 @@ static bool requires_certificate(const struct zoo_cfg *cfg)
     return cfg->secure_client.port != 0 && strcasecmp(client_auth, "need") == 0;
 }
 
+/* Since 3.10, the clients' authorities can have a store of their own. The other store then has those of servers. */
+static void translate_authorities(struct switch_run *run)
+{
+    static const char name[] = "zookeeper-ca", location[] = "ssl.server.trustStore.location";
+    char own[PATH_MAX];
+    const struct zoo_cfg *cfg = &run->cfg;
+    const bool has_own_store = zoo_cfg_text(cfg, location, NULL) != NULL || zoo_cfg_is_unreadable(cfg, location);
+    const char *store = pem_file_of(run, has_own_store ? "server.trustStore" : "trustStore");
+    propose_setting(run, DOUBT, name, store);
+    if (has_own_store && switch_read_own_setting(run, name, own) && strcmp(own, store) != 0 &&
+        strcmp(own, zoo_cfg_text(cfg, "ssl.trustStore.location", "")) == 0)
+        report_lack(run, DOUBT, name, store);
+}
+
 static void translate_tls(struct switch_run *run)
 {
     const char *client_auth = zoo_cfg_text(&run->cfg, "ssl.clientAuth", "need"),
                *key_store = pem_file_of(run, "keyStore");
-    propose_port(run, "zookeeper-tls", &run->cfg.secure_client);
     propose_setting(run, DOUBT, "zookeeper-cert", key_store);
     propose_setting(run, DOUBT, "zookeeper-cert-key", key_store);
     if (requires_certificate(&run->cfg))
-        propose_setting(run, DOUBT, "zookeeper-ca", pem_file_of(run, "trustStore"));
+        translate_authorities(run);
     if (strcasecmp(client_auth, "want") == 0)
         findings_add(&run->findings, WARNING, "ssl.clientAuth=want: pactd asks all clients for a certificate, or none");
     if (zoo_cfg_is_on(&run->cfg, "ssl.crl"))
         propose_setting(run, DOUBT, "zookeeper-crl", SOME_FILE);
 }
 
-static bool has_sasl_provider(const struct zoo_cfg *cfg)
-{
-    for (void *at = json_object_iter(cfg->values); at != NULL; at = json_object_iter_next(cfg->values, at))
-        if (bytes_begin_with(bytes_of_text(json_object_iter_key(at)), "authProvider.") &&
-            strstr(zoo_cfg_text(cfg, json_object_iter_key(at), ""), "SASL") != NULL)
-            return true;
-    return false;
-}
-
-static bool requires_sasl(const struct zoo_cfg *cfg)
-{
-    return zoo_cfg_is_on(cfg, "sessionRequireClientSASLAuth") ||
-           (zoo_cfg_is_on(cfg, "enforce.auth.enabled") &&
-            strcmp(zoo_cfg_text(cfg, "enforce.auth.schemes", ""), "sasl") == 0);
-}
-
-/* What the JAAS file has for the server. */
-enum jaas_content { JAAS_NOTHING, JAAS_UNREADABLE, JAAS_UNUSABLE, JAAS_KEYTAB, JAAS_PASSWORDS };
-
-static enum jaas_content read_jaas_content(struct switch_run *run)
-{
-    char why[VALUE_BYTES];
-    struct jaas jaas;
-    const char *path = zoo_cfg_text(&run->cfg, JAAS_PROPERTY, NULL), *wrong;
-    if (path == NULL)
-        return JAAS_NOTHING;
-    char *text = secret_file_read(path, false, &wrong);
-    if (text == NULL) {
-        findings_add(&run->findings, WARNING, "the JAAS file cannot be read: %s: %s", path, wrong);
-        return JAAS_UNREADABLE;
-    }
-    enum jaas_content content = JAAS_UNUSABLE;
-    if (jaas_parse(text, &jaas, why, sizeof why))
-        content = jaas.count > 0 ? JAAS_PASSWORDS : JAAS_KEYTAB;
-    else if (jaas.lacks_section)
-        content = JAAS_NOTHING;
-    else
-        findings_add(&run->findings, WARNING, "pactd needs a changed copy of the JAAS file %s: %s", path, why);
-    jaas_free(&jaas);
-    secret_file_free(text);
-    return content;
-}
-
-/* ZooKeeper compares these two values with their case. */
-static bool removes_from_principal(const struct zoo_cfg *cfg, const char *name)
-{
-    return strcmp(zoo_cfg_text(cfg, name, ""), "true") == 0;
-}
-
-/* A keytab can replace a JAAS file only if that has no passwords. */
-static void translate_sasl(struct switch_run *run, enum jaas_content content)
-{
-    static const char *const removals[2][2] = {{NULL, "realm"}, {"host", "host,realm"}};
-    char own[PATH_MAX];
-    const struct zoo_cfg *cfg = &run->cfg;
-    const bool is_usable = content != JAAS_NOTHING && content != JAAS_UNUSABLE;
-    if (content == JAAS_PASSWORDS || !switch_read_own_setting(run, "zookeeper-keytab", own))
-        propose_setting(run, DOUBT, "zookeeper-sasl", is_usable ? zoo_cfg_text(cfg, JAAS_PROPERTY, NULL) : SOME_FILE);
-    propose_setting(run, DOUBT, "zookeeper-sasl-remove",
-                    removals[removes_from_principal(cfg, "kerberos.removeHostFromPrincipal")]
-                            [removes_from_principal(cfg, "kerberos.removeRealmFromPrincipal")]);
-    propose_setting(run, WARNING, "zookeeper-sasl-super", zoo_cfg_text(cfg, "superUser", NULL));
-    propose_setting(run, DOUBT, "zookeeper-require-auth", requires_sasl(cfg) ? "yes" : NULL);
-}
-
-/* ZooKeeper authenticates clients whenever its JAAS file has a section for the server. Without a running server, other
- * settings may be the only sign of such a file. */
-static bool uses_sasl(const struct zoo_cfg *cfg, enum jaas_content content)
-{
-    return content != JAAS_NOTHING || zoo_cfg_is_unreadable(cfg, JAAS_PROPERTY) || has_sasl_provider(cfg) ||
-           requires_sasl(cfg);
-}
-
 void settings_translate(struct switch_run *run)
 {
     const struct zoo_cfg *cfg = &run->cfg;
     run->settings = mem_check(json_object());
-    if (cfg->client.port != 0) {
-        propose_port(run, "zookeeper", &cfg->client);
-        propose_setting(run, WARNING, "zookeeper-plain", "yes");
-    }
+    propose_port(run, "zookeeper", &cfg->client);
+    propose_setting(run, WARNING, "zookeeper-plain", cfg->client.port != 0 ? "yes" : NULL);
     propose_way_back(run);
     translate_timeouts(run);
     translate_max_buffer(run);
     translate_words(run);
     propose_setting(run, WARNING, "zookeeper-ensemble", zoo_cfg_text(cfg, "ensembleAuthName", NULL));
+    propose_port(run, "zookeeper-tls", &cfg->secure_client);
     if (cfg->secure_client.port != 0)
         translate_tls(run);
-    const enum jaas_content content = read_jaas_content(run);
-    if (uses_sasl(cfg, content))
-        translate_sasl(run, content);
+    sasl_translate(run);
     if (zoo_cfg_text(cfg, "DigestAuthenticationProvider.superDigest", NULL) != NULL)
         propose_setting(run, WARNING, "zookeeper-super", SOME_FILE);
     if (cfg->has_unsaved_quotas)
@@ -288,7 +154,7 @@ void settings_translate(struct switch_run *run)
 void settings_check_mounts(struct switch_run *run, uint32_t root_mode)
 {
     const struct zoo_cfg *cfg = &run->cfg;
-    const bool admits_everybody = !requires_sasl(cfg) && !zoo_cfg_is_on(cfg, "enforce.auth.enabled") &&
+    const bool admits_everybody = !sasl_is_required(cfg) && !zoo_cfg_is_on(cfg, "enforce.auth.enabled") &&
                                   (cfg->client.port != 0 || !requires_certificate(cfg));
     if (!admits_everybody && (root_mode & S_IXOTH) != 0)
         findings_add(&run->findings, WARNING,
@@ -299,7 +165,7 @@ void settings_check_mounts(struct switch_run *run, uint32_t root_mode)
 void settings_add_for_acls(struct switch_run *run)
 {
     if (run->needed_features & ZOOKEEPER_SASL)
-        translate_sasl(run, JAAS_NOTHING);
+        sasl_add_for_acls(run);
     if ((run->needed_features & ZOOKEEPER_X509) && run->cfg.secure_client.port != 0)
         propose_setting(run, DOUBT, "zookeeper-ca", SOME_FILE);
 }

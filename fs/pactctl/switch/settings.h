@@ -4,9 +4,8 @@
 
 #include "fs/pactctl/switch/switch.h"
 
-/* Fills run->settings. A file that the operator has to provide has the value FILE. Adds findings for the values that
- * pactd cannot take, and for what the host's pactd.conf lacks. settings_audit.h names the settings that are not
- * translated. */
+/* Fills run->settings and run->offered_sasl. Adds findings for the values that pactd cannot take, and for what the
+ * host's pactd.conf lacks. settings_audit.h names the settings that are not translated. */
 void settings_translate(struct switch_run *run);
 /* Does the same for what the ACLs need, once run->needed_features is known. */
 void settings_add_for_acls(struct switch_run *run);

@@ -15,6 +15,16 @@ static bool belongs_to_zookeeper(const char *name)
     return !name_begins_with(name, "-D") || name_begins_with(name, "-Djute.") || name_begins_with(name, "-Dznode.");
 }
 
+/* A later release of ZooKeeper may guard access with a setting that the table lacks. */
+static bool may_guard_access(const char *name)
+{
+    static const char *const words[] = {"auth", "sasl", "jaas", "kerberos", "x509", "superuser"};
+    bool may_guard = name_begins_with(name, "ssl.");
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        may_guard |= strcasestr(name, words[i]) != NULL;
+    return may_guard && belongs_to_zookeeper(name);
+}
+
 static const char *shown_name(const char *name)
 {
     return name_begins_with(name, "-D") ? name + strlen("-D") : name;
@@ -22,8 +32,8 @@ static const char *shown_name(const char *name)
 
 static enum finding kind_of_loss(const struct switch_run *run, const struct zoo_setting *setting)
 {
-    const bool lacks_jaas = setting->needs_jaas && json_object_get(run->cfg.values, JAAS_PROPERTY) == NULL;
-    return setting->is_vital && !lacks_jaas ? DOUBT : WARNING;
+    const bool is_unused = setting->needs_sasl != 0 && (setting->needs_sasl & run->offered_sasl) == 0;
+    return setting->is_vital && !is_unused ? DOUBT : WARNING;
 }
 
 /* An operator who has set the target needs nothing from the value. */
@@ -53,14 +63,23 @@ static void report_lost(struct switch_run *run, const struct zoo_setting *settin
                        setting->reason);
 }
 
-/* `value` is NULL if it cannot be read. The value of an unknown setting is not shown, because it may be a secret. */
+/* The value is not shown, because it may be a secret. */
+static void report_unknown(struct switch_run *run, const char *name)
+{
+    const char *shown = shown_name(name);
+    if (may_guard_access(name))
+        findings_add_named(&run->findings, DOUBT, shown,
+                           "%s: this setting is unknown, and is not carried over; it may guard access", shown);
+    else if (belongs_to_zookeeper(name))
+        findings_add(&run->findings, WARNING, "%s: this setting is unknown, and is not carried over", shown);
+}
+
+/* `value` is NULL if it cannot be read. */
 static void audit_setting(struct switch_run *run, const char *name, const char *value)
 {
     const struct zoo_setting *setting = zoo_setting_find(name);
     if (setting == NULL) {
-        if (belongs_to_zookeeper(name))
-            findings_add(&run->findings, WARNING, "%s: this setting is unknown, and is not carried over",
-                         shown_name(name));
+        report_unknown(run, name);
         return;
     }
     if (setting->fate == FATE_HARMLESS || (setting->needs_tls && run->cfg.secure_client.port == 0))
@@ -71,14 +90,19 @@ static void audit_setting(struct switch_run *run, const char *name, const char *
         report_lost(run, setting, shown_name(name), value);
 }
 
+static bool may_be_refused(const struct switch_run *run, const char *name, const json_t *value)
+{
+    const struct zoo_setting *setting = zoo_setting_find(name);
+    if (setting == NULL)
+        return may_guard_access(name);
+    return kind_of_loss(run, setting) == DOUBT && !has_own_value(run, setting) &&
+           (json_is_null(value) || !zoo_setting_is_neutral(setting, json_string_value(value)));
+}
+
 /* Without --unit, the conversion runs when ZooKeeper has stopped. A refusal must not come as a surprise then. */
 static void audit_script_option(struct switch_run *run, const char *name, const json_t *value)
 {
-    const struct zoo_setting *setting = zoo_setting_find(name);
-    if (setting == NULL || kind_of_loss(run, setting) != DOUBT || has_own_value(run, setting) ||
-        json_equal(value, json_object_get(run->cfg.values, name)))
-        return;
-    if (json_is_null(value) || !zoo_setting_is_neutral(setting, json_string_value(value)))
+    if (may_be_refused(run, name, value) && !json_equal(value, json_object_get(run->cfg.values, name)))
         findings_add(&run->findings, WARNING,
                      "the scripts and the running server differ in %s; the scripts count once that server has stopped",
                      shown_name(name));
@@ -95,6 +119,8 @@ void settings_audit(struct switch_run *run, enum zoo_release release)
     if (run->cfg.has_command_line && run->zookeeper_unit == NULL)
         for (void *at = json_object_iter(scripts); at != NULL; at = json_object_iter_next(scripts, at))
             audit_script_option(run, json_object_iter_key(at), json_object_iter_value(at));
-    if (json_object_get(values, ADMIN_SERVER) == NULL && release != ZOO_RELEASE_BELOW_3_5)
-        audit_setting(run, ADMIN_SERVER, "true"); /* ZooKeeper's default */
+    if (json_object_get(values, ADMIN_SERVER) == NULL && release != ZOO_RELEASE_BELOW_3_5 &&
+        !run->served.is_3_10_or_later)
+        findings_add(&run->findings, WARNING, ADMIN_SERVER " is on by default in ZooKeeper 3.5 to 3.9: %s",
+                     zoo_setting_find(ADMIN_SERVER)->reason);
 }

@@ -25,6 +25,7 @@
 #include "fs/pactctl/switch/findings.h"
 #include "fs/pactctl/switch/zoo_cfg.h"
 #include "fs/pactctl/switch/zoo_dir.h"
+#include "fs/pactctl/switch/zoo_query.h"
 #include "replica/backup/switch_journal.h"
 #include "replica/store/disk.h"
 
@@ -82,9 +83,10 @@ struct switch_run {
     bool has_stopped_replica, has_stopped_zookeeper; /* These units were running. */
     enum switch_outcome outcome;
     struct switch_figures figures;
-    uint64_t served_zxid; /* what the running ZooKeeper had applied before its files were read; 0: not known */
+    struct zoo_answer served; /* what the running ZooKeeper has said before its files were read, or zeros */
     struct switch_cluster cluster;
     uint32_t needed_features; /* the enum zookeeper_feature that the ACLs depend on */
+    unsigned offered_sasl;    /* the enum zoo_sasl that the JAAS file may offer; settings_translate sets it */
     json_t *settings;         /* the settings of pactd that correspond to zoo.cfg, or NULL */
 };
 

@@ -2,10 +2,16 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "proto/base/errors.h"
 #include "proto/net/address.h"
+
+bool zoo_address_is_any_host(const char *host)
+{
+    return host[strspn(host, "[0:.]")] == '\0';
+}
 
 int zoo_address_probe(const struct zoo_address *port)
 {

@@ -83,17 +83,23 @@ static char *take_host(char *text, struct zoo_address *address)
     return colon + 1;
 }
 
-/* The form is HOST:PORT:PORT[:ROLE][|…][;[HOST:]PORT]. */
+/* The form is [[HOST:]PORT]. The text may be NULL. */
+static bool parse_client_address(char *text, struct zoo_address *address)
+{
+    return text == NULL || *text == '\0' || parse_port(take_host(text, address), &address->port);
+}
+
+/* The form is HOST:PORT:PORT[:ROLE][|…][;PLAIN[;TLS]]. 3.10 has added the address for TLS. */
 static bool parse_server(char *text, struct zoo_server *server)
 {
     uint16_t quorum_port;
     text_tighten(text, ":;|");
-    char *addresses = strsep(&text, ";"), *client = strsep(&text, ";");
+    char *addresses = strsep(&text, ";"), *client = strsep(&text, ";"), *secure_client = strsep(&text, ";");
     server->votes = strcasestr(addresses, ":observer") == NULL;
     char *ports = take_host(strsep(&addresses, "|"), &server->election);
     if (!parse_port(strsep(&ports, ":"), &quorum_port) || !parse_port(strsep(&ports, ":"), &server->election.port))
         return false;
-    return client == NULL || *client == '\0' || parse_port(take_host(client, &server->client), &server->client.port);
+    return parse_client_address(client, &server->client) && parse_client_address(secure_client, &server->secure_client);
 }
 
 static int add_server(struct zoo_cfg *cfg, const char *name, const char *value)
@@ -146,6 +152,18 @@ static int find_self(struct zoo_cfg *cfg)
     return cfg->self != NULL ? EXIT_DONE : fail("%s has no server with the id in %s/myid", cfg->path, cfg->data_dir);
 }
 
+/* ZooKeeper does not start if its settings contradict the server's line. Such settings are therefore the operator's, in
+ * the copy for a container, and they count. To ZooKeeper, all addresses with the line's port are no contradiction. */
+static void complete_from_line(struct zoo_address *address, const struct zoo_address *of_line)
+{
+    if (of_line->port == 0)
+        return;
+    if (address->port == 0)
+        address->port = of_line->port;
+    if (*address->host == '\0' || (zoo_address_is_any_host(address->host) && address->port == of_line->port))
+        set_host(address, of_line->host);
+}
+
 static int find_client_ports(struct zoo_cfg *cfg)
 {
     set_host(&cfg->client, zoo_cfg_text(cfg, "clientPortAddress", ""));
@@ -153,8 +171,8 @@ static int find_client_ports(struct zoo_cfg *cfg)
     if (!parse_port(zoo_cfg_text(cfg, "clientPort", "0"), &cfg->client.port) ||
         !parse_port(zoo_cfg_text(cfg, "secureClientPort", "0"), &cfg->secure_client.port))
         return fail("%s: clientPort or secureClientPort is not the number of a port", cfg->path);
-    if (cfg->self->client.port != 0)
-        cfg->client = cfg->self->client;
+    complete_from_line(&cfg->client, &cfg->self->client);
+    complete_from_line(&cfg->secure_client, &cfg->self->secure_client);
     if (cfg->client.port == 0 && cfg->secure_client.port == 0)
         return fail("%s gives this server no port for clients", cfg->path);
     return EXIT_DONE;
@@ -209,7 +227,7 @@ static void take_quotas_from_files(struct zoo_cfg *cfg, json_t *running, json_t 
 /* zoo.cfg overrides Java's options. A script may have changed since the server's start, or may not be used at all. */
 static void add_java_options(struct zoo_cfg *cfg)
 {
-    json_t *running = java_process_options(cfg->path, cfg->data_dir, cfg->unread);
+    json_t *running = java_process_options(cfg->path, cfg->data_dir, cfg->unread, &cfg->has_own_network);
     json_t *scripts = read_scripts(cfg->path, running != NULL ? NULL : cfg->unread);
     json_t *options = running != NULL ? running : scripts;
     cfg->has_command_line = running != NULL;

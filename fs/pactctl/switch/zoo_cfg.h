@@ -13,7 +13,7 @@
 struct zoo_server {
     uint64_t id;
     bool votes;
-    struct zoo_address election, client;
+    struct zoo_address election, client, secure_client;
 };
 
 struct zoo_cfg {
@@ -28,6 +28,7 @@ struct zoo_cfg {
     bool has_custom_quorums; /* Groups, weights or an oracle replace the majority. */
     struct zoo_address client, secure_client;
     bool has_command_line;   /* The running server was found. */
+    bool has_own_network;    /* That server is in another network namespace, as in a container. */
     bool has_unsaved_quotas; /* The files and that server disagree on enforceQuota. */
 };
 

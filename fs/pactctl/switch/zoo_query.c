@@ -9,7 +9,8 @@
 #include "proto/base/errors.h"
 #include "proto/net/address.h"
 
-#define ZXID_LABEL "\nZxid: "
+#define VERSION_LABEL "Zookeeper version: "
+#define ZXID_LABEL    "\nZxid: "
 
 enum { TIMEOUT_SECONDS = 1, ANSWER_BYTES = 2048 };
 
@@ -43,19 +44,29 @@ bool zoo_query_connects(const struct zoo_address *address)
     return fd >= 0;
 }
 
-bool zoo_query_serves(const struct zoo_address *address, uint64_t *zxid)
+static bool names_3_10_or_later(const char *text)
+{
+    char *end;
+    const char *line = strstr(text, VERSION_LABEL);
+    if (line == NULL)
+        return false;
+    const unsigned long major = strtoul(line + strlen(VERSION_LABEL), &end, 10);
+    return major > 3 || (major == 3 && *end == '.' && strtoul(end + 1, NULL, 10) >= 10);
+}
+
+bool zoo_query_serves(const struct zoo_address *address, struct zoo_answer *answer)
 {
     static const char word[] = "srvr";
-    char answer[ANSWER_BYTES] = "";
+    char text[ANSWER_BYTES] = "";
     const int fd = connect_to_port(address);
     if (fd < 0)
         return false;
     const bool is_answered =
-        send(fd, word, strlen(word), MSG_NOSIGNAL) > 0 && recv(fd, answer, sizeof answer - 1, MSG_WAITALL) > 0;
+        send(fd, word, strlen(word), MSG_NOSIGNAL) > 0 && recv(fd, text, sizeof text - 1, MSG_WAITALL) > 0;
     close(fd);
-    const char *line = strstr(answer, ZXID_LABEL);
-    if (!is_answered || line == NULL || strstr(answer, "Mode: read-only") != NULL || strstr(answer, "-pactfs") != NULL)
+    const char *line = strstr(text, ZXID_LABEL);
+    if (!is_answered || line == NULL || strstr(text, "Mode: read-only") != NULL || strstr(text, "-pactfs") != NULL)
         return false;
-    *zxid = strtoull(line + strlen(ZXID_LABEL), NULL, 16);
+    *answer = (struct zoo_answer){strtoull(line + strlen(ZXID_LABEL), NULL, 16), names_3_10_or_later(text)};
     return true;
 }

@@ -94,7 +94,7 @@ const struct zoo_setting zoo_settings[] = {
      .reason = "pactd deletes empty containers at its own pace"},
     {.fate = FATE_HARMLESS,
      .names = "globalOutstandingLimit request_throttle* request_stale_* throttled_op_wait_time largeRequest* "
-              "clientPortListenBacklog jute.maxbuffer.extrasize",
+              "clientPortListenBacklog jute.maxbuffer.extrasize multiRead.maxOps multiRead.maxResponseBytes",
      .reason = "pactd bounds its queues and buffers by itself"},
     {.fate = FATE_HARMLESS,
      .names = "nio.* netty.* commitProcessor.* flushDelay maxBatchSize maxWriteQueuePollTime "
@@ -104,7 +104,7 @@ const struct zoo_setting zoo_settings[] = {
     {.fate = FATE_HARMLESS,
      .names = "client.secure clientCnxnSocket sasl.client* server.principal server.realm request.timeout "
               "disableAutoWatchReset kerberos.canonicalizeHostNames shuffleDnsResponse hostProvider.* "
-              "ssl.hostnameVerification ssl.allowReverseDnsLookup",
+              "ssl.hostnameVerification ssl.allowReverseDnsLookup ssl.client.keyStore.*",
      .reason = "only clients use it"},
 
     /* --- authentication --- */
@@ -166,19 +166,19 @@ const struct zoo_setting zoo_settings[] = {
      .names = "-Djava.security.krb5.realm",
      .reason = "pactd takes the default realm from /etc/krb5.conf",
      .is_vital = true,
-     .needs_jaas = true},
+     .needs_sasl = ZOO_SASL_KERBEROS},
     {.fate = FATE_LOST,
      .names = "-Djava.security.krb5.conf",
      .reason = "pactd takes the default realm from /etc/krb5.conf",
      .neutral = "/etc/krb5.conf",
      .is_vital = true,
-     .needs_jaas = true},
+     .needs_sasl = ZOO_SASL_KERBEROS},
     {.fate = FATE_LOST,
      .names = "fips-mode",
      .reason = "pactd accepts DIGEST-MD5 for the users of the JAAS file, and has no mode for FIPS",
      .neutral = "false",
      .is_vital = true,
-     .needs_jaas = true},
+     .needs_sasl = ZOO_SASL_PASSWORDS},
     {.fate = FATE_LOST, .names = "superUser?*", .reason = "add this name to zookeeper-sasl-super"},
     {.fate = FATE_LOST,
      .names = "X509AuthenticationProvider.superUser",
@@ -190,7 +190,10 @@ const struct zoo_setting zoo_settings[] = {
     {.fate = FATE_LOST,
      .names = "letAnySaslUserDoX",
      .reason = "an ACL with this id admits only the client of that name"},
-    {.fate = FATE_HARMLESS, .names = "kinit kerberos.minReLoginTimeMs", .reason = "pactd needs no ticket of its own"},
+    {.fate = FATE_HARMLESS,
+     .names = "kinit kerberos.minReLoginTimeMs kerberos.shutdownTimeoutMs",
+     .reason = "pactd needs no ticket of its own"},
+    {.fate = FATE_HARMLESS, .names = "requireKerberosConfig", .reason = "Kerberos always needs krb5.conf with pactd"},
     {.fate = FATE_HARMLESS, .names = "requireClientAuthScheme jaasLoginRenew", .reason = "ZooKeeper ignores it too"},
 
     /* --- TLS --- */
@@ -200,7 +203,8 @@ const struct zoo_setting zoo_settings[] = {
      .target = "zookeeper-cert",
      .needs_tls = true},
     {.fate = FATE_CARRIED,
-     .names = "ssl.trustStore.location ssl.trustStore.type ssl.clientAuth",
+     .names = "ssl.trustStore.location ssl.trustStore.type ssl.server.trustStore.location ssl.server.trustStore.type "
+              "ssl.clientAuth",
      .target = "zookeeper-ca",
      .is_vital = true,
      .needs_tls = true},
@@ -238,7 +242,7 @@ const struct zoo_setting zoo_settings[] = {
      .reason = "pactd offers TLS 1.2 and 1.3, with OpenSSL's ciphers",
      .needs_tls = true},
     {.fate = FATE_HARMLESS,
-     .names = "ssl.keyStore.password* ssl.trustStore.password*",
+     .names = "ssl.keyStore.password* ssl.trustStore.password* ssl.server.trustStore.password*",
      .reason = "pactd reads PEM files without a password, and names any other file"},
     {.fate = FATE_HARMLESS,
      .names = "ssl.sslProvider ssl.handshakeDetectionTimeoutMillis client.certReload",

@@ -1,5 +1,5 @@
 /* zoo_settings.h - the table that says what becomes of each of ZooKeeper's settings in a switch. It covers the releases
- * 3.4 to 3.9. The names are those of properties.h. */
+ * 3.4 to 3.10. The names are those of properties.h. */
 #ifndef PACT_SWITCH_ZOO_SETTINGS_H
 #define PACT_SWITCH_ZOO_SETTINGS_H
 
@@ -12,6 +12,8 @@ enum zoo_fate {
     FATE_LOST,     /* The operator is told. */
 };
 
+enum zoo_sasl { ZOO_SASL_PASSWORDS = 1, ZOO_SASL_KERBEROS = 2 };
+
 struct zoo_setting {
     enum zoo_fate fate;
     const char *names;   /* patterns of fnmatch, separated by blanks */
@@ -20,7 +22,7 @@ struct zoo_setting {
     const char *neutral; /* FATE_LOST: patterns for the values with which nothing is lost, in any case; or NULL */
     bool is_vital;       /* Without it, access widens or clients cannot work. Its loss is a refusal. */
     bool needs_tls;      /* It has no effect without a port for TLS. */
-    bool needs_jaas;     /* It is vital only with a JAAS file. */
+    unsigned needs_sasl; /* It is vital only if the JAAS file may offer this enum zoo_sasl; or 0 */
 };
 
 extern const struct zoo_setting zoo_settings[];

@@ -19,7 +19,7 @@ enum { WRITE_LAG_MS = 200 }; /* A server may apply a transaction shortly before 
 /* A server begins each epoch with a zxid that no transaction has. */
 static bool is_behind_server(const struct switch_run *run, const struct zoo_source *source)
 {
-    return (uint32_t)run->served_zxid != 0 && (uint64_t)source->tree.zxid < run->served_zxid;
+    return (uint32_t)run->served.zxid != 0 && (uint64_t)source->tree.zxid < run->served.zxid;
 }
 
 int zoo_source_read(const struct switch_run *run, struct zoo_source *source)
@@ -81,7 +81,7 @@ static void check_completeness(struct switch_run *run, const struct zoo_source *
         findings_add(&run->findings, WARNING,
                      "ZooKeeper is ahead of its files, as after a deleted log: it has served zxid 0x%" PRIx64
                      ", but the files end at 0x%" PRIx64,
-                     run->served_zxid, zxid);
+                     run->served.zxid, zxid);
     if (zxid < given_zxid && source->epochs.current <= given_zxid >> 32)
         findings_add_named(&run->findings, DOUBT, "older-files",
                            "ZooKeeper's files are older than the data that to-zookeeper has taken from %s",

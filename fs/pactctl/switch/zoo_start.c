@@ -20,9 +20,9 @@ enum start_stage { STAGE_LOADING, STAGE_LOOKING, STAGE_SYNCING, STAGE_ENDED, STA
  * leader. Any other server may follow a leader of the epoch that it has already. */
 static bool zookeeper_serves(const struct switch_run *run, bool has_new_epoch)
 {
-    uint64_t zxid;
+    struct zoo_answer answer;
     if (run->cfg.client.port != 0)
-        return zoo_query_serves(&run->cfg.client, &zxid);
+        return zoo_query_serves(&run->cfg.client, &answer);
     if (run->cfg.server_count > 1 && run->outcome == OUTCOME_CONVERTED)
         return has_new_epoch;
     return zoo_query_connects(&run->cfg.secure_client);

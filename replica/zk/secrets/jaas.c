@@ -175,7 +175,8 @@ static const char *keep_keytab(struct jaas *jaas, const struct module *module)
 static const char *parse_module(struct scanner *scanner, struct jaas *jaas)
 {
     struct module module = {0};
-    if (!take_word(scanner))
+    const char *class_name = take_word(scanner);
+    if (!class_name)
         return "expected a login module or '}'";
     if (!is_control_flag(take_word(scanner)))
         return "expected a flag such as \"required\"";
@@ -190,7 +191,10 @@ static const char *parse_module(struct scanner *scanner, struct jaas *jaas)
         if (wrong)
             return wrong;
     }
-    return jaas ? keep_keytab(jaas, &module) : NULL;
+    if (!jaas)
+        return NULL;
+    jaas->has_kerberos |= module.keytab || strstr(class_name, "Krb5");
+    return keep_keytab(jaas, &module);
 }
 
 static const char *parse_section(struct scanner *scanner, struct jaas *jaas)

@@ -15,6 +15,7 @@ struct jaas {
     size_t count, capacity;
     const char *keytab;    /* from the option keyTab, or NULL */
     const char *principal; /* from the option beside keyTab; NULL if that is missing or "*" */
+    bool has_kerberos;     /* A module is Krb5LoginModule, or has a keyTab. */
     bool lacks_section;    /* jaas_parse has failed only because there is no section "Server". */
     char *strings;
     size_t strings_bytes;

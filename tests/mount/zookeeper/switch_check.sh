@@ -8,21 +8,20 @@
 # shellcheck source=tests/mount/support/zookeeper_clients.common
 . "$(dirname "$0")/../support/zookeeper_clients.common"
 
-zoo=$WORK/zoo-1 cfg=$WORK/zoo-1/zoo.cfg class=org.apache.zookeeper.server.quorum.QuorumPeerMain
+zoo=$WORK/zoo-1 cfg=$WORK/zoo-1/zoo.cfg
 new_host() { configure_hosts 1 "$@" && write_zookeeper 1; }
 says() { prints "$1" "$2" convert from 1 -n; } # STATUS TEXT
 omits() { ! convert from 1 -n 2>&1 | grep -F -- "$1"; }
 is_silent() { convert from 1 -n --json | jq -e '.warnings + .refusals == 0'; }
 script_has() { printf '%s\n' "$@" >"$zoo/java.env"; }
-# This process has the arguments of a server. It runs through the command in WRAPPER.
-run_server() { # ARGUMENT...
-    [[ ! ${server:-} ]] || kill_hard "$server"
-    rm -f "$WORK/runs"
-    "${WRAPPER[@]}" python3 -c 'import signal, sys; open(sys.argv[1], "w"); signal.pause()' "$WORK/runs" "$@" &
-    server=$!
-    eventually test -e "$WORK/runs"
+run_server() { # JAVA-OPTION...
+    local ZK_JAVA_OPTIONS=("${ZK_JAVA_OPTIONS[@]}" "$@")
+    [[ ! ${ZK_PIDS[1]:-} ]] || stop_zookeepers 1
+    start_zookeepers 1
+    eventually all_serve 1 || fail "ZooKeeper does not serve"
 }
-WRAPPER=(env)
+installed java || skip
+[[ -e ${ZK_CLASSPATH%%:*} ]] || skip "libzookeeper-java is not installed"
 
 echo "# settings"
 new_host
@@ -32,7 +31,7 @@ echo newest=1 >>"$cfg"
 for name in jute.new newer newest; do check "the unknown $name is named" says 0 "warning: $name: this setting is unknown"; done
 for text in secret file.encoding log.dir; do check "but not $text" omits "$text"; done
 new_host && sed -i /admin.enableServer/d "$cfg"
-check "the AdminServer is on by default" says 0 'pactd has no AdminServer'
+check "the AdminServer may be on by default" says 0 'on by default in ZooKeeper 3.5 to 3.9: pactd has no AdminServer'
 new_host ssl.ocsp=true
 check "a setting for TLS is harmless without its port" is_silent
 new_host 4lw.commands.whitelist=ruok,dump minSessionTimeout=100 && script_has JVMFLAGS=-Djute.maxbuffer=100000000
@@ -57,27 +56,28 @@ script_has "JVMFLAGS=\"-Dzookeeper.security.auth_to_local='DEFAULT RULE:[1:x]'\"
 check "a value with blanks is read whole" says 1 'security.auth_to_local=DEFAULT RULE:[1:x]:'
 
 echo "# the running server"
-script_has 'JVMFLAGS="-Djute.maxbuffer=2048 -Dzookeeper.superUser=old -Dzookeeper.skipACL=yes"'
-run_server -Djute.maxbuffer=4096 $class "$cfg"
+script_has 'JVMFLAGS="-Djute.maxbuffer=2048 -Dzookeeper.superUser=old -Dzookeeper.skipACL=yes -Dzookeeper.ssl.newer=1"'
+run_server -Djute.maxbuffer=4096 -Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 check "its value wins, and the script's other options do not count" says 0 'zookeeper-max-write = 4096'
-check "but what they would refuse after the stop is named" says 0 'the scripts and the running server differ in skipACL'
-WRAPPER=(env JAVA_TOOL_OPTIONS=-Djute.maxbuffer=8192)
-run_server $class "$cfg"
+for name in skipACL ssl.newer; do
+    check "but $name, which would be refused after the stop, is named" says 0 "the scripts and the running server differ in $name"
+done
+check "a server in this network is no container" omits container
+check "a provider without a JAAS file asks for none" eval 'omits zookeeper-sasl && omits JAAS'
+begin owner
+zk owner connect "${ZK_PORTS[1]}" >/dev/null && zk owner restrict /app sasl kafka >/dev/null
+check "an ACL for SASL is named" says 0 'ACLs have the scheme sasl, but ZooKeeper runs without SASL'
+check "and asks for no file either" omits 'zookeeper-sasl ='
+ZK_WRAPPER=(env JAVA_TOOL_OPTIONS=-Djute.maxbuffer=8192)
+run_server
 check "its environment counts" says 0 'zookeeper-max-write = 8192'
 echo -Djute.maxbuffer=16384 >"$WORK/options"
-run_server "@$WORK/options" "@$WORK/gone" $class "$cfg"
+: >"$WORK/gone"
+run_server "@$WORK/options" "@$WORK/gone" && rm "$WORK/gone"
 check "so does a file of options" says 0 'zookeeper-max-write = 16384'
 check "which is named if it cannot be read" says 0 "not considered in $WORK/gone"
-
-echo "# a container"
-new_host
-mkdir "$WORK/container"
-sed 's|^dataDir=.*|dataDir=/mnt/data|' "$cfg" >"$WORK/container/zoo.cfg" && echo audit.enable=true >>"$WORK/container/zoo.cfg"
-WRAPPER=(unshare --mount sh -c 'mount --bind "$0" /mnt && exec "$@"' "$zoo")
-run_server -Djute.maxbuffer=4096 $class "$WORK/container/zoo.cfg"
-check "a server is found by its data" says 0 'zookeeper-max-write = 4096'
-check "and its own zoo.cfg counts too" says 0 audit.enable=true
-kill_hard "$server"
+check "and may have named a JAAS file" says 0 'zookeeper-sasl = FILE'
+stop_zookeepers 1 && ZK_WRAPPER=()
 
 echo "# the JAAS file"
 new_host kerberos.removeHostFromPrincipal=TRUE && script_has "JVMFLAGS=-Djava.security.auth.login.config=$zoo/jaas"
@@ -106,14 +106,10 @@ check "and no other user does" not setpriv --reuid 65534 --regid 65534 --clear-g
 stop_mount "$WORK/m" && stop_members 1
 
 echo "# a deleted log"
-if installed java && [[ -e ${ZK_CLASSPATH%%:*} ]]; then
-    new_host && start_zookeepers 1 && eventually all_serve 1
-    begin client
-    zk client connect "${ZK_PORTS[1]}" >/dev/null && zk client create /written >/dev/null
-    check "files that keep up are not named" is_silent
-    rm "$(find "$zoo/logs" -name 'log.*' | sort | tail -n 1)"
-    check "files that lag are" prints 0 'ZooKeeper is ahead of its files' convert from 1 -n
-else
-    leave_out "libzookeeper-java is not installed"
-fi
+new_host && run_server
+begin client
+zk client connect "${ZK_PORTS[1]}" >/dev/null && zk client create /written >/dev/null
+check "files that keep up are not named" is_silent
+rm "$(find "$zoo/logs" -name 'log.*' | sort | tail -n 1)"
+check "files that lag are" prints 0 'ZooKeeper is ahead of its files' convert from 1 -n
 finish

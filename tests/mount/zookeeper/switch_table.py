@@ -15,7 +15,7 @@ FATE, TABLE, ZOO, PORT = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sy
 JAAS = ZOO / 'jaas'
 BASE = {'dataDir': ZOO / 'data', 'dataLogDir': ZOO / 'logs', 'clientPort': PORT, 'secureClientPort': PORT + 1,
         'admin.enableServer': 'false', 'enforce.auth.schemes': 'sasl', '-Djava.security.auth.login.config': JAAS,
-        'ssl.keyStore.location': '/key.pem', 'ssl.trustStore.location': '/ca.pem', 'enforceQuota': 'true'}
+        'ssl.keyStore.location': ZOO / 'tls.pem', 'ssl.trustStore.location': ZOO / 'tls.pem', 'enforceQuota': 'true'}
 # A value for each carried name, with which the result must differ from that of BASE.
 EXAMPLES = {
     'dataDir': '/missing', 'dataLogDir': '/missing', 'dynamicConfigFile': '/missing', 'server.1': 'malformed', 'enforceQuota': 'false',
@@ -25,7 +25,10 @@ EXAMPLES = {
     'kerberos.removeRealmFromPrincipal': 'true', 'sessionRequireClientSASLAuth': 'true', 'enforce.auth.enabled': 'true',
     'superUser': 'admin', 'DigestAuthenticationProvider.superDigest': 'super:hash', 'secureClientPort': PORT + 2,
     'secureClientPortAddress': '127.0.0.1', 'ssl.keyStore.location': '/other.pem', 'ssl.keyStore.type': 'JKS',
-    'ssl.trustStore.location': '/other.pem', 'ssl.trustStore.type': 'JKS', 'ssl.clientAuth': 'none', 'ssl.crl': 'true'}
+    'ssl.trustStore.location': '/other.pem', 'ssl.trustStore.type': 'JKS', 'ssl.clientAuth': 'none', 'ssl.crl': 'true',
+    'ssl.server.trustStore.location': '/other.pem', 'ssl.server.trustStore.type': 'JKS'}
+# These names count only beside another setting.
+BESIDE = {'ssl.server.trustStore.type': {'ssl.server.trustStore.location': ZOO / 'tls.pem'}}
 
 
 def pactctl(settings, *options):
@@ -53,7 +56,7 @@ def carried_faults(row, name):
         return
     if name == '-Djava.net.preferIPv4Stack' and not os.path.exists('/proc/net/if_inet6'):
         return
-    result = trial({name: EXAMPLES[name]})
+    result = trial({**BESIDE.get(name, {}), name: EXAMPLES[name]})
     if row.target:
         if result.settings.get(row.target) == PLAIN.settings.get(row.target):
             yield f'{row.target} does not change'
@@ -82,7 +85,8 @@ def lost_faults(row, name):
             yield f'{value} is named'
 
 
-JAAS.write_text('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret"; };')
+JAAS.write_text('Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret";'
+                ' com.sun.security.auth.module.Krb5LoginModule required keyTab="/keytab"; };')
 JAAS.chmod(0o600)
 PLAIN = trial({})
 assert PLAIN.status == 0 and not PLAIN.messages, PLAIN.messages
