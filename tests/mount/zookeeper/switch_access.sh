@@ -1,6 +1,8 @@
 #!/bin/bash
 # A switch that the check has passed admits the same clients at the same addresses: the ports of a server's line, the trust stores,
 # authorities that only Java accepts, unknown settings, and settings for a kind of SASL that nobody uses.
+# The test has a network of its own, because the check connects to the addresses of zoo.cfg.
+[[ ${PACT_OWN_NAMESPACE:-} ]] || PACT_OWN_NAMESPACE=1 exec unshare --mount --propagation private --net bash "$0"
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/switch.common
 . "$(dirname "$0")/../support/switch.common"
@@ -8,6 +10,7 @@
 . "$(dirname "$0")/../support/zookeeper_clients.common"
 
 zoo=$WORK/zoo-1 cfg=$WORK/zoo-1/zoo.cfg line=server.1=127.0.0.1:2888:3888
+ip link set lo up
 mkdir "$WORK/etc"
 cd "$certificates" || exit
 make_authority servers
@@ -18,7 +21,8 @@ write_zookeeper 1
 grep -v ^clientPort "$cfg" >"$WORK/base.cfg"
 
 cfg_has() { printf '%s\n' "$@" | cat "$WORK/base.cfg" - >"$cfg"; }
-trial() { "$PACT_BIN/pactctl" --config-dir "$WORK/etc" from-zookeeper -n "$@" "$cfg" "$WORK/data-1"; }
+config_dir=$WORK/etc
+trial() { "$PACT_BIN/pactctl" --config-dir "$config_dir" from-zookeeper -n "$@" "$cfg" "$WORK/data-1"; }
 says() { prints "$1" "$2" trial "${@:3}"; } # STATUS TEXT [OPTION...]
 result_has() { trial --json | jq -e "$1"; }
 is_silent() { result_has '.warnings + .refusals == 0'; }
@@ -141,4 +145,19 @@ cfg_has "clientPort=$port" authProvider.1=org.apache.zookeeper.server.auth.SASLA
 check "a provider without a running server is a warning" says 0 'warning: an authProvider names SASL, but no JAAS file is known'
 conf_with "\$a zookeeper-sasl = $zoo/jaas"
 check "with the operator's file, the other settings for SASL are needed" says 0 'lacks zookeeper-sasl-remove = host'
+
+echo "# a host with systemd"
+{ mount -t tmpfs none /run && mkdir -p /run/systemd/system && cp -a /etc /run && rm -rf /run/etc/pactfs &&
+    ln -s "$WORK/etc" /run/etc/pactfs && mount --bind /run/etc /etc; } || fail "the test has no /etc of its own"
+config_dir=/etc/pactfs
+cfg_has "${with_tls[@]}" secureClientPortAddress=127.0.0.1
+conf_with ''
+check "the printed settings pass" is_silent
+conf_with "s/zookeeper-tls = .*/zookeeper-tls = 0.0.0.0:$tls/"
+check "a wider port is refused" says 1 "open only at 127.0.0.1:$tls (--accept zookeeper-tls "
+conf_with s/servers.pem/weak.pem/
+check "an unusable authority is one warning" result_has '.warnings == 1 and .refusals == 0'
+check "which is printed once" test "$(trial 2>&1 | grep -c 'its key is too short')" = 1
+conf_with s/servers.pem/missing.pem/
+check "a missing file is refused" says 1 'missing.pem: No such file'
 finish
