@@ -20,6 +20,7 @@
     X(HANDLE, "one open description")                                                                                  \
     X(GATE, "replies that the kernel may cache, against changes of the tree")                                          \
     X(LOCK_TABLE, "the held and awaited file locks")                                                                   \
+    X(TURNS, "the calls that wait for the turn of an entry")                                                           \
     X(CLOSES, "the closes that other hosts have yet to hear of")                                                       \
     X(GHOSTS, "the queue of events")                                                                                   \
     X(GHOST_THREAD, "the step that one ghost performs")                                                                \

@@ -235,6 +235,7 @@ bool node_is_under_quota(const struct node *node);
  * at the end. */
 const struct node *node_first_child(const struct node *node);
 const struct node *node_next_sibling(const struct node *node);
+const struct node *node_previous_sibling(const struct node *node);
 
 /* Every znode, in no meaningful order; for scans (TTL, differences). Start with *cursor = 0; NULL at the end. The
  * tree must not change meanwhile. */

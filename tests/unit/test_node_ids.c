@@ -50,6 +50,7 @@ static void control_files(void **unused)
         {0x8400000000001234, "quota"},   {0x8500000000001234, "data"},     {0x8600000000001234, "locks"},
         {0x8700000000001234, "session"}, {0x8800000000001234, "ensemble"}, {0x8900000000001234, "calls"},
         {0x8a00000000001234, "metrics"}, {0x8b00000000001234, "at"},       {0x8c00000000001234, "txn"},
+        {0x8280000000001234, "turn"},
     };
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
         const enum control kind = control_kind(files[i].nodeid);

@@ -7,7 +7,8 @@
 #include <fuse_lowlevel.h>
 #include <stdbool.h>
 
-/* The kernel keeps these numbers across a reload, so a new file comes last. */
+/* The kernel keeps these numbers across a reload, so a new file comes last. An earlier release must take the node ID
+ * of that file for one of its own; see control_ino.c. */
 enum control {
     CONTROL_NONE,
     CONTROL_DIRECTORY, /* .pact itself */
@@ -22,6 +23,7 @@ enum control {
     CONTROL_METRICS,
     CONTROL_AT, /* The directory .pact/at, which shows history. */
     CONTROL_TXN,
+    CONTROL_TURN,
     CONTROL_END,
 };
 

@@ -54,7 +54,7 @@ enum handover_handle_bit {
     /* Release 1.5.0 ignores the remaining bits. */
     HANDOVER_UNVERIFIED = 128, /* This bit and the next are those of files/stale_opens.h. */
     HANDOVER_STALE = 256,
-    HANDOVER_KEEPS = 512, /* It keeps an owned directory (owners_keep). */
+    HANDOVER_KEEPS = 512, /* It keeps an owned directory (processes/owner_keep.h). */
 };
 
 struct handover_handle {
@@ -77,6 +77,13 @@ struct job_leader {
 
 /* With this bit, an id is the tag of the transaction that is creating the node. */
 #define HANDOVER_EXPECTED (1ull << 63)
+
+/* The id_offset of a node has served once the node exists, and one of these marks may replace it (owner_keep.c). No
+ * offset has such a value. A spare byte would not do, because release 1.6.0 uses a slot again without clearing it. */
+enum {
+    HANDOVER_RENAMED = INT16_MIN, /* The node has been renamed, or may have been. */
+    HANDOVER_EDITED,              /* The node has been changed, but only in other ways. */
+};
 
 struct handover_owned {
     _Atomic uint64_t id; /* 0: free */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "proto/base/text.h"
+#include "proto/os/clock.h"
 #include "proto/os/log_queue.h"
 #include "proto/os/stderr_line.h"
 
@@ -41,4 +42,14 @@ void log_at(int level, const char *format, ...)
     } else {
         stderr_log(level, "pactfs", "%s", text);
     }
+}
+
+bool log_admits_refusal(void)
+{
+    enum { LINES_A_MINUTE = 30, MINUTE_MS = 60000 };
+    static _Atomic uint64_t last_minute, lines;
+    const uint64_t minute = clock_ms() / MINUTE_MS;
+    if (atomic_exchange(&last_minute, minute) != minute)
+        atomic_store(&lines, 0);
+    return atomic_fetch_add(&lines, 1) < LINES_A_MINUTE;
 }

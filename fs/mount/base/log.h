@@ -13,5 +13,7 @@ bool log_leave_standard(void);
 /* Logs a line at a level of syslog(3), such as LOG_INFO. The level reaches the journal in the foreground too. */
 void log_at(int level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 #define log_line(...) log_at(LOG_WARNING, __VA_ARGS__)
+/* Counts a line about a refused call, and returns whether the line may be logged. So no caller can fill the log. */
+bool log_admits_refusal(void);
 
 #endif

@@ -43,6 +43,7 @@ struct mount {
     struct closes *closes;           /* closes that no commit reports: closes.h */
     struct orphans *orphans;         /* new files that may be left without a writer: orphans.h */
     struct locks *locks;             /* advisory locks: lock.h */
+    struct turns *turns;             /* calls that wait for the turn of an entry: turn_wait.h */
     struct cache *cache;             /* what the kernel may keep: cache.h */
     struct pages *pages;             /* drops of the kernel's cached pages: pages.h */
     struct unused *unused;           /* what nobody here uses: unused.h */

@@ -4,6 +4,7 @@
 
 #include "fs/mount/base/unnamed.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/locks/line.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
 #include "fs/mount/locks/sqlite_wal.h"
@@ -14,6 +15,7 @@
 #include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
+#include "fs/mount/ops/turn.h"
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/claim.h"
 #include "fs/mount/processes/fence.h"
@@ -29,6 +31,8 @@ static int refusal(fuse_req_t req, const struct handle *handle)
             fence_advise_restart(mount, handle->mode.opener, atomic_load(&handle->claim));
         return ERR_SESSION_EXPIRED;
     }
+    if (handle->control == CONTROL_TURN)
+        line_log_refusal(mount, handle->id, "it needs flock(2), and not fcntl(2)");
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
     int code = mount_may_claim(req, claim_of_lock(mount, handle->id, LOCK_FLOCK));
@@ -223,6 +227,10 @@ void op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int ope
     (void)ino;
     if (!handle)
         return;
+    if (handle->control == CONTROL_TURN) {
+        turn_flock(handle, req, operation);
+        return;
+    }
     struct op_lock op = {
         .id = handle->id,
         .space = LOCK_FLOCK,

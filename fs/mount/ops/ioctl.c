@@ -7,9 +7,8 @@
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
-#include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/owner_keep.h"
 
-/* The handle counts as locked, so that those who inherit it are fenced with the owner, and its close commits. */
 static int keep_directory(fuse_req_t req, struct handle *handle)
 {
     struct mount *mount = handle->mount;
@@ -18,11 +17,9 @@ static int keep_directory(fuse_req_t req, struct handle *handle)
     const uint64_t session = atomic_load(&mount->own_session);
     int code = handle_lost(handle) ? ERR_SESSION_EXPIRED : mount_may_change(req);
     if (code == ERR_OK)
-        code = owners_keep(mount, handle->id, handle->fh);
+        code = owners_keep(mount, handle->left);
     if (code != ERR_OK)
         return code;
-    handle_mark(handle, HANDOVER_LOCKED, true);
-    handle_mark(handle, HANDOVER_KEEPS, true);
     if (atomic_load(&mount->own_session) != session) { /* The loss may have missed the marks. */
         handle_lose_lock(handle);
         return ERR_SESSION_EXPIRED;

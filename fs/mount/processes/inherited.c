@@ -31,10 +31,21 @@ struct inherited {
 
 /* --- what is open on this mount --- */
 
+static bool has_lock(void *unused, const struct handover_handle *handle)
+{
+    (void)unused;
+    return handle->bits & (HANDOVER_LOCKED | HANDOVER_LOCK_LOST);
+}
+
+bool inherited_may_exist(const struct mount *mount)
+{
+    return handover_left(mount->handover) && handover_each_handle(mount->handover, has_lock, NULL);
+}
+
 static bool add_opening(void *arg, const struct handover_handle *handle)
 {
     struct inherited *inherited = arg;
-    bool locked = handle->bits & (HANDOVER_LOCKED | HANDOVER_LOCK_LOST);
+    const bool locked = has_lock(NULL, handle);
     inherited->list = mem_reserve(inherited->list, &inherited->capacity, inherited->count + 1, sizeof *inherited->list);
     inherited->list[inherited->count++] = (struct opening){handle->ino, handle->tgid, handle->identity, locked};
     return false;

@@ -4,11 +4,8 @@
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
-#include <uthash.h>
 #include <utlist.h>
 
-#include "fs/client/ranked_lock.h"
-#include "fs/mount/base/control_ino.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/base/token_log.h"
@@ -17,51 +14,10 @@
 #include "fs/mount/processes/fence.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/lost_entries.h"
+#include "fs/mount/processes/owner_table.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
-
-/* A znode that a process owns or has made. */
-struct owned {
-    uint64_t id;
-    bool stays;   /* it does not end with the process */
-    uint64_t key; /* of the holder, counted once for this */
-    uint64_t claim;
-    struct job_leader leader;
-    struct owner *owner;         /* whose death ends it */
-    bool in_flight;              /* its removal is under way */
-    struct handover_owned *left; /* for the next worker; NULL: there was no room */
-    bool alone;                  /* a removal together with others was refused */
-    struct owned *prev, *next;
-    UT_hash_handle hh;
-};
-
-/* A process whose death removes the znodes that it owns, and our notes of those that it only made. */
-struct owner {
-    uint64_t key;
-    bool dead;
-    struct owned *nodes; /* never empty */
-    UT_hash_handle hh;
-};
-
-/* A descriptor that keeps a directory. */
-struct keeper {
-    uint64_t fh, id;
-    struct keeper *prev, *next;
-};
-
-struct owners {
-    struct mutex lock;
-    struct handover *handover;
-    size_t free_count;
-    uint32_t free[HANDOVER_OWNED]; /* places in the handover */
-    struct owned *nodes;
-    struct owner *owners;
-    struct keeper *keepers;
-    uint64_t hanging;      /* how many of the nodes end with a process */
-    uint64_t retry_ms;     /* 0: nothing is to be tried again */
-    uint64_t removed_zxid; /* the last entry that removed what was in flight; of the client thread */
-};
 
 /* A removal under way. */
 struct removal {
@@ -69,20 +25,6 @@ struct removal {
     size_t count;
     uint64_t ids[LIMIT_MULTI_OPS];
 };
-
-static void add_keeper(struct owners *owners, uint64_t id, uint64_t fh)
-{
-    struct keeper *keeper = mem_new(sizeof *keeper);
-    *keeper = (struct keeper){.fh = fh, .id = id};
-    DL_APPEND(owners->keepers, keeper);
-}
-
-static bool restore_keeper(void *owners, const struct handover_handle *handle)
-{
-    if (handle->bits & HANDOVER_KEEPS)
-        add_keeper(owners, control_id(handle->ino), handle->fh);
-    return false;
-}
 
 struct owners *owners_new(struct handover *handover)
 {
@@ -94,7 +36,7 @@ struct owners *owners_new(struct handover *handover)
         if (!left || !atomic_load(&handover->owned[i].id))
             owners->free[owners->free_count++] = i;
     if (left) /* This precedes the first look at a dead owner. */
-        handover_each_handle(handover, restore_keeper, owners);
+        kept_restore(owners);
     return owners;
 }
 
@@ -130,7 +72,7 @@ static void give_back(struct owners *owners, struct handover_owned *left)
 
 /* --- the tables, locked --- */
 
-static struct owned *owned_find(struct owners *owners, uint64_t id)
+struct owned *owned_find(struct owners *owners, uint64_t id)
 {
     struct owned *owned;
     HASH_FIND(hh, owners->nodes, &id, sizeof id, owned);
@@ -189,7 +131,28 @@ static struct owning owned_take_out(struct owners *owners, struct owned *owned)
     return noted;
 }
 
-static void drop_owning(struct mount *mount, const struct owning *noted)
+bool owned_is_sequential(const struct owned *owned)
+{
+    const struct lifetime sequential = {.sequential = true};
+    return owned->left && owned->claim == claim_of_node((struct where){.id = owned->left->directory}, &sequential);
+}
+
+/* The note keeps its slot, so that the node has one whenever the worker dies. */
+struct owning owned_pass_on(struct owners *owners, struct owned *owned, uint64_t key, pid_t pid, uint64_t identity)
+{
+    struct handover_owned *left = owned->left;
+    const uint64_t id = owned->id;
+    owned->left = NULL;
+    const struct owning before = owned_take_out(owners, owned);
+    left->leader = (struct job_leader){0};
+    left->stays = false;
+    left->pid = pid;
+    left->identity = identity;
+    owned_add(owners, &(struct owning){.key = key, .claim = before.claim}, id, left);
+    return before;
+}
+
+void owning_drop(struct mount *mount, const struct owning *noted)
 {
     holders_drop(mount, noted->key, holding_of(noted->stays), noted->claim);
 }
@@ -203,8 +166,7 @@ static void owned_clear(struct owners *owners)
 
 void owners_free(struct owners *owners)
 {
-    struct keeper *keeper, *next;
-    DL_FOREACH_SAFE(owners->keepers, keeper, next) free(keeper);
+    kept_free(owners);
     owned_clear(owners);
     mutex_destroy(&owners->lock);
     free(owners);
@@ -219,7 +181,7 @@ static bool owned_forget(struct mount *mount, uint64_t id)
     bool in_flight = owned && owned->in_flight;
     struct owning noted = owned ? owned_take_out(owners, owned) : (struct owning){0};
     mutex_unlock(&owners->lock);
-    drop_owning(mount, &noted);
+    owning_drop(mount, &noted);
     return in_flight;
 }
 
@@ -242,8 +204,9 @@ static bool may_be_hidden(struct mount *mount)
     return info.judged && removes_only_owned(mount);
 }
 
-static struct request remove_request(uint64_t id, enum delete_type type)
+struct request owners_removal_request(struct mount *mount, uint64_t id)
 {
+    const enum delete_type type = removes_only_owned(mount) ? DELETE_OWNED : DELETE_ANY;
     return (struct request){.kind = OP_DELETE,
                             .delete = {.at = {.id = id}, .type = type, .version = NO_VERSION_CHECK, .expect_id = id}};
 }
@@ -283,33 +246,12 @@ static void finish_removal(void *arg, const struct result *result)
 static void submit_removal(struct mount *mount, struct removal *removal)
 {
     struct request *ops = mem_array(removal->count, sizeof *ops);
-    const enum delete_type type = removes_only_owned(mount) ? DELETE_OWNED : DELETE_ANY;
     for (size_t i = 0; i < removal->count; i++)
-        ops[i] = remove_request(removal->ids[i], type);
+        ops[i] = owners_removal_request(mount, removal->ids[i]);
     struct request multi = {.kind = OP_MULTI, .multi = {ops, removal->count}};
     removal->mount = mount;
     client_submit(mount->client, removal->count == 1 ? &ops[0] : &multi, finish_removal, removal);
     free(ops);
-}
-
-static bool is_kept_by_lock(struct mount *mount, uint64_t id)
-{
-    struct node_stat stat;
-    struct lock_info info;
-    bool is_locked = false;
-    const struct state *state = client_lock(mount->client);
-    for (struct lock_walk walk = {.id = id}; !is_locked && state_lock_next(state, &walk, &info) && !info.waiting;)
-        is_locked = info.session == atomic_load(&mount->own_session);
-    client_unlock(mount->client);
-    return is_locked && mount_stat(mount, id, &stat) == ERR_OK && stat.kind == KIND_DIRECTORY;
-}
-
-/* The caller holds the lock. */
-static bool outlives_owner(struct mount *mount, uint64_t id)
-{
-    const struct keeper *keeper;
-    DL_SEARCH_SCALAR(mount->owners->keepers, keeper, id, id);
-    return keeper || is_kept_by_lock(mount, id);
 }
 
 /* Collects as many of an owner's nodes as one transaction can remove. Returns false if there are none. */
@@ -318,7 +260,7 @@ static bool collect(struct mount *mount, struct owner *owner, struct removal *re
     struct owned *owned;
     DL_FOREACH(owner->nodes, owned)
     {
-        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || outlives_owner(mount, owned->id))
+        if (owned->stays || owned->in_flight || (owned->alone && removal->count) || kept_beyond_owner(mount, owned->id))
             continue;
         owned->in_flight = true;
         removal->ids[removal->count++] = owned->id;
@@ -365,7 +307,7 @@ static bool forget_made(struct mount *mount, uint64_t key)
     if (owned)
         noted = owned_take_out(owners, owned);
     mutex_unlock(&owners->lock);
-    drop_owning(mount, &noted);
+    owning_drop(mount, &noted);
     return owned;
 }
 
@@ -376,7 +318,7 @@ static void fence_job(struct mount *mount, uint64_t key)
     mutex_lock(&mount->owners->lock);
     const struct owner *owner = find_owner(mount->owners, key);
     for (const struct owned *owned = owner ? owner->nodes : NULL; owned && !job.leader.pid; owned = owned->next)
-        if (owned->leader.pid && !outlives_owner(mount, owned->id))
+        if (owned->leader.pid && !kept_beyond_owner(mount, owned->id))
             job = (struct owning){.claim = owned->claim, .leader = owned->leader};
     mutex_unlock(&mount->owners->lock);
     if (job.leader.pid)
@@ -427,8 +369,11 @@ int owner_find(fuse_req_t req, struct where at, const struct tokens *tokens, str
     owning->directory = at.id;
     const uint64_t claim = claim_of_node(at, &tokens->lifetime), judged = owning->claim ? owning->claim : claim;
     owning->claim = claim;
-    if (!fence_sees(mount, tid))
-        return ERR_OK; /* the node gets no owner */
+    if (!fence_sees(mount, tid)) { /* The node gets no owner, but a descriptor of its turn can become one. */
+        owning->key = tokens->owner && tokens->lifetime.sequential ? UNSEEN_KEY : 0;
+        owning->stays |= owning->key == UNSEEN_KEY;
+        return ERR_OK;
+    }
     if (!tokens->owner_number) {
         code = holders_note(mount, tid, 0, ASKS, &owning->key);
         return code == ERR_INVALID && owning->stays ? ERR_OK : code;
@@ -485,6 +430,21 @@ static bool gave_life(struct mount *mount, const struct owning *owning, const st
     return stat.ephemeral_owner && (!owning->makes || stat.czxid == result->zxid);
 }
 
+static bool has_died(struct mount *mount, uint64_t key)
+{
+    return key != UNSEEN_KEY && !holders_alive(mount, key);
+}
+
+/* Notes the process of a previous worker's note as a holder that ASKS. Returns its key, or a key without a holder if
+ * the process has died. */
+static uint64_t note_again(struct mount *mount, const struct handover_owned *left)
+{
+    uint64_t key;
+    if (left->stays && !left->pid)
+        return UNSEEN_KEY;
+    return holders_note(mount, left->pid, left->identity, ASKS, &key) == ERR_OK ? key : holders_new_key(mount);
+}
+
 /* If a rename gave the node to another process, that process becomes its only owner. */
 static void settle_node(struct mount *mount, struct owning *owning, const struct result *result)
 {
@@ -497,6 +457,8 @@ static void settle_node(struct mount *mount, struct owning *owning, const struct
         return;
     }
     holders_turn(mount, noted.key, holding_of(noted.stays), noted.claim);
+    if (!noted.makes)
+        noted.id_offset = HANDOVER_RENAMED;
     pid_t pid = holders_process(mount, noted.key, &identity);
     mutex_lock(&owners->lock);
     struct owned *old = owned_find(owners, id);
@@ -504,8 +466,8 @@ static void settle_node(struct mount *mount, struct owning *owning, const struct
         before = owned_take_out(owners, old);
     owned_add(owners, &noted, id, note_owned(owners, id, pid, identity, &noted));
     mutex_unlock(&owners->lock);
-    drop_owning(mount, &before);
-    if (!holders_alive(mount, noted.key))
+    owning_drop(mount, &before);
+    if (has_died(mount, noted.key))
         owners_on_process_death(mount, noted.key);
 }
 
@@ -544,21 +506,13 @@ static bool is_ours(struct mount *mount, uint64_t id, uint64_t directory)
     return stat.ephemeral_owner && stat.ephemeral_owner == atomic_load(&mount->own_session);
 }
 
-/* Notes a node's process as a holder again. Returns its key, or 0 if it has died. */
-static uint64_t find_holder(struct mount *mount, const struct handover_owned *left)
-{
-    uint64_t key;
-    holders_note(mount, left->pid, left->identity, ASKS, &key);
-    holders_turn(mount, key, holding_of(left->stays), left->claim);
-    return key;
-}
-
 static void restore_owned(struct mount *mount, struct handover_owned *left)
 {
     struct owners *owners = mount->owners;
     uint64_t id = atomic_load(&left->id);
     bool ours = is_ours(mount, id, left->directory), stays = left->stays;
-    uint64_t holder = ours ? find_holder(mount, left) : 0, key = holder ? holder : holders_new_key(mount);
+    const uint64_t key = ours ? note_again(mount, left) : 0;
+    holders_turn(mount, key, holding_of(stays), left->claim);
     const struct owning owning = {.key = key, .stays = stays, .claim = left->claim, .leader = left->leader};
     mutex_lock(&owners->lock);
     bool needless = !ours || owned_find(owners, id); /* gone, or settled anew by a call that was sent again */
@@ -568,8 +522,8 @@ static void restore_owned(struct mount *mount, struct handover_owned *left)
         owned_add(owners, &owning, id, left);
     mutex_unlock(&owners->lock);
     if (needless)
-        holders_drop(mount, holder, holding_of(stays), owning.claim);
-    else if (!holders_alive(mount, key)) /* The holders' thread may have seen the death before the node was added. */
+        owning_drop(mount, &owning);
+    else if (has_died(mount, key)) /* The holders' thread may have seen the death before the node was added. */
         owners_on_process_death(mount, key);
 }
 
@@ -607,72 +561,24 @@ void owners_resume(struct mount *mount)
                                 .id_offset = left->id_offset,
                                 .left = left};
         (void)request_resumed(mount, id & ~HANDOVER_EXPECTED, &result);
-        if (holders_note(mount, left->pid, left->identity, ASKS, &owning.key) != ERR_OK)
-            owning.key = holders_new_key(mount);
+        owning.key = note_again(mount, left);
         owner_settle(mount, &owning, &result);
     }
 }
 
-/* --- directories that are kept --- */
-
-/* Has the thread look at the dead owners again, if something may have kept this node. With id 0, any node counts. */
-static void reconsider(struct mount *mount, uint64_t id)
-{
-    struct owners *owners = mount->owners;
-    mutex_lock(&owners->lock);
-    const struct owned *owned = owned_find(owners, id);
-    const bool is_due = id ? owned && owned->owner->dead : owners->hanging;
-    if (is_due)
-        owners->retry_ms = clock_ms();
-    mutex_unlock(&owners->lock);
-    if (is_due)
-        holders_wake(mount);
-}
-
-/* A directory whose removal is under way cannot be kept any more. */
-int owners_keep(struct mount *mount, uint64_t id, uint64_t fh)
-{
-    struct node_stat stat;
-    mutex_lock(&mount->owners->lock);
-    const struct owned *owned = owned_find(mount->owners, id);
-    const bool may = mount_stat(mount, id, &stat) == ERR_OK && stat.ephemeral_owner &&
-                     stat.ephemeral_owner == atomic_load(&mount->own_session) && !(owned && owned->in_flight);
-    if (may)
-        add_keeper(mount->owners, id, fh);
-    mutex_unlock(&mount->owners->lock);
-    return may ? ERR_OK : ERR_NOT_PERMITTED;
-}
-
-void owners_stop_keeping(struct mount *mount, uint64_t fh)
-{
-    struct keeper *keeper;
-    mutex_lock(&mount->owners->lock);
-    DL_SEARCH_SCALAR(mount->owners->keepers, keeper, fh, fh);
-    if (keeper)
-        DL_DELETE(mount->owners->keepers, keeper);
-    mutex_unlock(&mount->owners->lock);
-    if (keeper)
-        reconsider(mount, keeper->id);
-    free(keeper);
-}
-
 /* --- from the client thread --- */
 
-/* A difference cannot tell a removal from a node that has left the key's grants, and has no changes of locks. */
+/* A difference cannot tell a removal from a node that has left the key's grants. */
 void owners_changed(struct mount *mount, const struct changes *changes)
 {
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
-        if (change->kind == CHANGE_LOCK)
-            reconsider(mount, change->id);
         const bool may_remain = change->hidden || changes->is_difference;
         if (change->kind != CHANGE_DELETE || change->linked || (may_remain && may_be_hidden(mount)))
             continue;
         if (owned_forget(mount, change->id))
             mount->owners->removed_zxid = changes->zxid;
     }
-    if (changes->is_difference)
-        reconsider(mount, 0);
 }
 
 bool owners_removed(const struct mount *mount, uint64_t zxid)
@@ -697,18 +603,13 @@ pid_t owners_unrecorded(struct mount *mount)
     return pid;
 }
 
-static bool is_sequential(const struct handover_owned *left)
-{
-    return left->claim == claim_of_node((struct where){.id = left->directory}, &(struct lifetime){.sequential = true});
-}
-
 void owners_lose(struct mount *mount)
 {
     struct lost_entry *lost = NULL;
     size_t count = 0, capacity = 0;
     mutex_lock(&mount->owners->lock);
     for (const struct owned *owned = mount->owners->nodes; owned; owned = owned->hh.next) {
-        if (!owned->left || !is_sequential(owned->left))
+        if (!owned_is_sequential(owned))
             continue;
         lost = mem_reserve(lost, &capacity, count + 1, sizeof *lost);
         lost[count++] = (struct lost_entry){owned->id, owned->left->directory, owned->left->pid};

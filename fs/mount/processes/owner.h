@@ -6,8 +6,7 @@
  * for lack of a quorum is retried until the session ends. Owners count as holders (holder.h): they are fenced when the
  * session is lost. A node that leaves the mount's grants keeps its owner.
  *
- * A directory also stays while this mount holds a lock on it, or has a descriptor that keeps it. So the children of a
- * job can keep its place.
+ * A directory can outlive its owner; see owner_keep.h.
  *
  * The creator of a plain ephemeral is a holder too, while both it and the node exist: a program that registers itself
  * must learn that it is no longer registered. Once the creator has exited, as mkdir(1) does, nobody is fenced for the
@@ -61,11 +60,8 @@ bool owner_has(struct mount *mount, const struct owning *owning, const struct no
 /* Applies the request's result. It runs in the client thread, or in the handler's if the request was refused at once.
  * If the owner has died meanwhile, its node is removed. */
 void owner_settle(struct mount *mount, struct owning *owning, const struct result *result);
-
-/* Keeps a directory of this session until owners_stop_keeping. The caller marks the handle with HANDOVER_KEEPS, from
- * which the next worker learns of it. Returns ERR_OK, or NOT_PERMITTED if the session has no such node. */
-int owners_keep(struct mount *mount, uint64_t id, uint64_t fh);
-void owners_stop_keeping(struct mount *mount, uint64_t fh);
+/* Returns the request that removes a node of this session. */
+struct request owners_removal_request(struct mount *mount, uint64_t id);
 
 /* --- from the client thread --- */
 

@@ -16,6 +16,7 @@
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/retry.h"
+#include "fs/mount/ops/common/turn_wait.h"
 #include "fs/mount/ops/txn/txn_file.h"
 #include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/owner.h"
@@ -146,8 +147,9 @@ static bool has_only_parked_calls(struct serving *serving)
     files_unlock(mount);
     closes_flush(mount->closes);
     mount_info(mount, &info);
-    return files_are_idle && locks_are_idle(mount->locks, &at_locks) && unanswered.count == at_files + at_locks &&
-           unanswered.are_exportable && !txn_files_run() && info.state == CLIENT_CONNECTED && !info.in_flight;
+    return files_are_idle && locks_are_idle(mount->locks, &at_locks) &&
+           unanswered.count == at_files + at_locks + turns_count_asleep(mount->turns) && unanswered.are_exportable &&
+           !txn_files_run() && info.state == CLIENT_CONNECTED && !info.in_flight;
 }
 
 /* Returns whether the worker is at rest. The client thread then stays so. */

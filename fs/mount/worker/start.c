@@ -46,6 +46,7 @@
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/common/turn_wait.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/author.h"
@@ -390,6 +391,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .fdtables = fdtables_new(),
         .authors = authors_new(),
         .pauses = pauses_new(),
+        .turns = turns_new(),
         .timeout_mark = clock_ns(),
         .crowds = crowds_new(),
         .handles = handles_new(options->handover),
@@ -518,6 +520,7 @@ void mount_stop(struct mount *mount)
     cache_free(mount->cache);
     versions_free(mount->versions);
     locks_free(mount->locks);
+    turns_free(mount->turns);
     pages_free(mount->pages);
     if (mount->session) {
         fuse_session_unmount(mount->session);

@@ -1,10 +1,10 @@
 /* Handles the client's callbacks, in the client thread: it passes the tree's changes on to the parts of the mount that
  * follow them, and tracks the session.
  *
- * All changes take one path: on_changing, on_changed, on_tree_changes and on_told. None arrives before the worker has
- * restored its tables and started its ghosts (client_hold). When a new tree replaces the old one, after a reconnect or
- * in a new worker, on_replaced lets the parts read that tree. on_resync then replays the missed changes along the same
- * path. So a part must expect changes that are older than the tree, and changes that it has seen. */
+ * All changes take one path: on_changing, on_changed, on_tree_changes and the ghosts. None arrives before the worker
+ * has restored its tables and started its ghosts (client_hold). When a new tree replaces the old one, after a reconnect
+ * or in a new worker, on_replaced lets the parts read that tree. on_resync then replays the missed changes along the
+ * same path. So a part must expect changes that are older than the tree, and changes that it has seen. */
 #include <string.h>
 
 #include "fs/mount/base/control_ino.h"
@@ -26,10 +26,12 @@
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
+#include "fs/mount/ops/common/turn_wait.h"
 #include "fs/mount/ops/orphans.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/holder.h"
 #include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/owner_keep.h"
 #include "fs/mount/processes/record.h"
 #include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
@@ -110,8 +112,10 @@ static void on_tree_changes(void *arg, const struct changes *changes)
     struct mount *mount = &serving->mount;
     fence_if_lost(serving, changes);
     drop_changed_pages(mount, changes);
+    owners_follow_kept(mount, changes);
     owners_changed(mount, changes);
     locks_changed(mount->locks, changes);
+    turns_changed(mount->turns, changes);
     orphans_changed(mount, changes);
     unused_changed(mount, changes);
     saver_changes(serving->saver, changes);
@@ -121,15 +125,17 @@ static void on_tree_changes(void *arg, const struct changes *changes)
 static void on_told(void *arg)
 {
     struct mount *mount = arg;
+    turns_serve(mount);
     ghosts_begin(mount->ghosts);
 }
 
+/* No turn is granted here, because a later change may still rule that turn out. */
 static void replay(struct serving *serving, const struct changes *changes)
 {
     on_changing(serving);
     on_changed(serving, changes);
     on_tree_changes(serving, changes);
-    on_told(serving);
+    ghosts_begin(serving->mount.ghosts);
 }
 
 struct missed_replay {
@@ -182,6 +188,9 @@ static void on_resync(void *arg, const struct state *before)
     fence_if_lost(serving, &difference);
     locks_resynced(mount->locks);
     const bool knows_missed = client_tell_missed(mount->client, &difference, on_missed, &missed);
+    if (!knows_missed)
+        owners_doubt_places(mount, before ? state_zxid(before) : serving->backlog.announced);
+    turns_wake_all(mount->turns);
     if (before)
         replay(serving, &difference);
     else if (missed.hides_directory)
@@ -230,6 +239,7 @@ static void on_idle(void *arg)
     backlog_idle(&serving->backlog, mount);
     stale_opens_watch(mount);
     pauses_resume_due(mount);
+    turns_serve(mount);
     drain_client_idle(&serving->drain);
     if (mount->root != ROOT_ID)
         look_at_root(serving);
@@ -254,6 +264,7 @@ void told_loss(struct mount *mount)
     owners_lose(mount);
     handles_each(mount, lose_kept_directory, NULL);
     locks_expired(mount->locks);
+    turns_wake_all(mount->turns);
 }
 
 /* Fences the holders before anything else. The next session begins only when all this is done. */

@@ -19,8 +19,8 @@ mkdir d
 echo "# where it is"
 check "not listed" test "$(ls -A d)$(ls -A .)" == d
 check "there in each directory" test -d d/.pact -a -d .pact
-check "its files" test "$(names d/.pact)" == "at children data locks quota stat txn "
-check "the root's" test "$(names .pact)" == "at calls children data ensemble locks metrics quota session stat txn "
+check "its files" test "$(names d/.pact)" == "at children data locks quota stat turn txn "
+check "the root's" test "$(names .pact)" == "at calls children data ensemble locks metrics quota session stat turn txn "
 check "no session file below" answers ENOENT stat d/.pact/session
 check "nothing else" answers ENOENT stat d/.pact/none
 check "a file has none" answers ENOTDIR stat d/.pact/stat/.pact

@@ -14,7 +14,7 @@
 #include "fs/mount/ops/commit/close_report.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/common/rules.h"
-#include "fs/mount/processes/owner.h"
+#include "fs/mount/processes/owner_keep.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 
@@ -267,7 +267,8 @@ static void finish_release(struct call *call, const struct result *result)
     (void)begin_page_work((struct page_work){.handle = handle, .fate = *fate});
     locks_release(mount->locks, handle);
     if (handle_is_marked(handle, HANDOVER_KEEPS))
-        owners_stop_keeping(mount, handle->fh);
+        owners_stop_keeping(mount, handle->left);
+    handle_mark(handle, HANDOVER_KEEPS, false); /* The next worker may find the handle, but gets no RELEASE for it. */
     handle_relock(handle);
     close_report(handle);
     if (ghosts && handle->opened) /* The kernel has raised the close on the file that the handle had opened. */

@@ -1,4 +1,5 @@
 #include "fs/mount/ops/versions/version_ops.h"
+#include "fs/mount/locks/line.h"
 
 #include <errno.h>
 
@@ -441,7 +442,11 @@ static void refuse_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *
 
 static void refuse_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
 {
-    (void)ino, (void)fi, (void)op;
+    struct version version;
+    (void)fi, (void)op;
+    if (versions_get(mount_of(req)->versions, ino, &version) && control_is(version.stat.id) &&
+        control_kind(version.stat.id) == CONTROL_TURN)
+        line_log_refusal(mount_of(req), control_id(version.stat.id), "the mount is read-only");
     fuse_reply_err(req, ENOLCK);
 }
 
