@@ -56,7 +56,8 @@ static void destroy(struct handle *handle)
         if (!file_has_no_name(written_file_facts(handle->file->written).state))
             losses_keep(mount, handle->ino, written_take_untold(handle->descriptor));
         written_free_descriptor(written, handle->descriptor);
-        if (handle->orphaned && handle->file->handles == 1) /* Nobody must open its empty content again. */
+        /* Nobody must open its empty content again. A control text is not in the table, and keeps its state. */
+        if (handle->orphaned && handle_has_data(handle) && handle->file->handles == 1)
             written_changed(written, handle->file->written, (struct committed){.state = FILE_LOST});
         files_put(mount, handle->file);
         if (handle->opened)
