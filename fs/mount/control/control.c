@@ -350,6 +350,15 @@ static void normalise(char *text, const char *separators)
         *text = strchr(separators, *text) ? ' ' : (char)tolower((unsigned char)*text);
 }
 
+/* Lowers the case of the tokens' words. Their values stay, because the reader of tokens refuses the unit M. */
+static void lower_words(char *text)
+{
+    for (bool is_value = false; *text; text++) {
+        is_value = *text == '=' || (is_value && *text != '}');
+        *text = is_value ? *text : (char)tolower((unsigned char)*text);
+    }
+}
+
 static struct bytes trim(const char *text)
 {
     size_t start = strspn(text, " \t\r\n"), len = strlen(text);
@@ -384,13 +393,15 @@ int control_request(enum control kind, uint64_t id, const struct data *text, cha
     data_read(text, 0, room, len);
     if (text_clean(room, &len) || strlen(room) != len)
         return ERR_INVALID;
-    normalise(room, kind == CONTROL_QUOTA ? ":=,;\t\r\n\v\f" : "");
     if (kind == CONTROL_QUOTA) {
+        normalise(room, ":=,;\t\r\n\v\f");
         *request = (struct request){.kind = OP_SET_QUOTA, .set_quota = {.at = {.id = id}}};
         return parse_quota(room, &request->set_quota);
     }
+    lower_words(room);
     if (trim(room).len > LIMIT_POLICY_BYTES || token_policy(trim(room), &tokens) != ERR_OK)
         return ERR_INVALID;
+    normalise(room, "");
     simplify_ttl(room, &tokens.lifetime);
     *request = (struct request){.kind = OP_SET_POLICY, .set_policy = {.at = {.id = id}, .policy = trim(room)}};
     return ERR_OK;

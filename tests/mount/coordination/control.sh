@@ -141,6 +141,10 @@ for text in '{TTL=1H}' $'\ufeff{ttl=1h}\r\n' $' {ttl=1h}\t\r'; do
     printf %s "$text" >d/.pact/children
     check "a policy typed as ${text@Q}" test "$(<d/.pact/children)" == '{ttl=1h}'
 done
+for text in '{ttl=6M}' '{TTL=6M}{seq}' '{ttl=1y6M}'; do
+    check "$text is refused, because M may mean months" not dd of=d/.pact/children conv=fsync,notrunc status=none <<<"$text"
+done
+check "  and the policy stays" test "$(<d/.pact/children)" == '{ttl=1h}'
 check "truncate(2) of a policy" answers OK truncate d/.pact/children 0
 check "removes it" test ! -s d/.pact/children
 
