@@ -101,8 +101,10 @@ struct search {
     struct sought_file *file;
     enum process_phase phase;
     bool follows_links;
-    int *found; /* One descriptor of each open file description so far. */
-    size_t count, room;
+    bool *is_seen; /* It says for each number whether the descriptor has been looked at. */
+    size_t seen_count;
+    int *found; /* The writers so far. The first `sorted` are no duplicates, and are in the order of kcmp(2). */
+    size_t count, sorted, room;
     enum answer answer;
 };
 
@@ -124,25 +126,57 @@ static bool ancestor_has(pid_t ancestor, pid_t pid, int fd)
     return has;
 }
 
-/* Is the descriptor neither an ancestor's nor a duplicate of one that was found before? */
-static enum answer is_further(const struct search *search, int fd)
+/* Is the descriptor neither an ancestor's nor a duplicate of a sorted one? It sets *at to its place among those. */
+static enum answer is_further(const struct search *search, int fd, size_t *at)
 {
     const struct family *ancestors = &search->file->ancestors;
     const pid_t pid = fdtable_pid(search->table);
-    if (!search->count && !ancestors->count)
+    *at = 0;
+    if (!search->sorted && !ancestors->count)
         return ANSWER_YES;
-    for (size_t i = 0; i < search->count; i++)
-        if (search->found[i] == fd)
-            return ANSWER_NO;
     if (search->phase != PROCESS_RUNS || compare_descriptors(pid, fd, pid, fd) != 0)
         return ANSWER_UNKNOWN;
-    for (size_t i = 0; i < search->count; i++)
-        if (compare_descriptors(pid, fd, pid, search->found[i]) == 0)
+    for (size_t end = search->sorted; *at < end;) {
+        const size_t middle = (*at + end) / 2;
+        const long order = compare_descriptors(pid, fd, pid, search->found[middle]);
+        if (order == 0)
             return ANSWER_NO;
+        if (order == 1)
+            end = middle;
+        else
+            *at = middle + 1;
+    }
     for (unsigned i = 0; i < ancestors->count; i++)
         if (ancestor_has(ancestors->pids[i], pid, fd))
             return ANSWER_NO;
     return ANSWER_YES;
+}
+
+/* Leaves one descriptor of each open file description that no ancestor has. */
+static void drop_duplicates(struct search *search)
+{
+    for (size_t i = search->sorted, at; i < search->count; i++) {
+        const int fd = search->found[i];
+        const enum answer answer = is_further(search, fd, &at);
+        if (answer == ANSWER_UNKNOWN)
+            search->answer = ANSWER_UNKNOWN;
+        if (answer != ANSWER_YES)
+            continue;
+        memmove(search->found + at + 1, search->found + at, (search->sorted++ - at) * sizeof *search->found);
+        search->found[at] = search->file->last_seen = fd;
+    }
+    search->count = search->sorted;
+}
+
+/* Returns false if the descriptor has been looked at before. */
+static bool note_seen(struct search *search, int fd)
+{
+    const size_t number = (size_t)fd, before = search->seen_count;
+    search->is_seen = mem_reserve(search->is_seen, &search->seen_count, number + 1, sizeof *search->is_seen);
+    memset(search->is_seen + before, 0, (search->seen_count - before) * sizeof *search->is_seen);
+    const bool is_new = !search->is_seen[number];
+    search->is_seen[number] = true;
+    return is_new;
 }
 
 static enum answer writes_to(struct fdtable *table, int fd, const struct sought_file *file, bool follows_links)
@@ -152,17 +186,20 @@ static enum answer writes_to(struct fdtable *table, int fd, const struct sought_
     return is_on != ANSWER_NO && (info.flags & O_ACCMODE) == O_RDONLY ? ANSWER_NO : is_on;
 }
 
+/* Descriptors are compared only once there are more than the process's other opens explain. */
 static void look_at_descriptor(struct search *search, int fd)
 {
-    enum answer answer = writes_to(search->table, fd, search->file, search->follows_links);
-    if (answer == ANSWER_YES)
-        answer = is_further(search, fd);
+    if (!note_seen(search, fd))
+        return;
+    const enum answer answer = writes_to(search->table, fd, search->file, search->follows_links);
     if (answer == ANSWER_UNKNOWN)
         search->answer = ANSWER_UNKNOWN;
     if (answer != ANSWER_YES)
         return;
     search->found = mem_reserve(search->found, &search->room, search->count + 1, sizeof *search->found);
-    search->found[search->count++] = search->file->last_seen = fd;
+    search->found[search->count++] = fd;
+    if (search->count > search->file->own_others)
+        drop_duplicates(search);
     if (search->count > search->file->own_others)
         search->answer = ANSWER_YES;
 }
@@ -207,6 +244,7 @@ enum answer inquire_holds(struct fdtables *tables, pid_t pid, pid_t tid, struct 
     if (search.phase != PROCESS_ENDS)
         search_table(&search, tid);
     free(search.found);
+    free(search.is_seen);
     return end_reading(reading, search.answer);
 }
 
