@@ -23,7 +23,7 @@
 
 /* Returns the error that rules out locking through this handle, or ERR_OK. Locking a directory's data file locks the
  * directory. */
-static int refusal(fuse_req_t req, const struct handle *handle)
+static int refusal(fuse_req_t req, const struct handle *handle, bool exclusive)
 {
     struct mount *mount = handle->mount;
     if (handle_lost(handle)) { /* The caller may be an flock(1) that a script has given the descriptor. */
@@ -35,7 +35,8 @@ static int refusal(fuse_req_t req, const struct handle *handle)
         line_log_refusal(mount, handle->id, "it needs flock(2), and not fcntl(2)");
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
-    int code = mount_may_claim(req, claim_of_lock(mount, handle->id, LOCK_FLOCK));
+    const uint64_t claim = claim_of_lock(mount, handle->id, LOCK_FLOCK);
+    int code = exclusive ? mount_may_claim(req, claim) : mount_may_share(req, claim);
     if (code == ERR_NO_QUORUM)
         code = client_writable_patiently(mount->client);
     if (code != ERR_OK)
@@ -90,7 +91,7 @@ static void send_lock(struct handle *handle, fuse_req_t req, const struct op_loc
         handle_unlock(handle);
         return;
     }
-    int code = session || handle_lost(handle) ? refusal(req, handle) : client_writable(mount->client);
+    int code = session || handle_lost(handle) ? refusal(req, handle, op->exclusive) : client_writable(mount->client);
     if (code == ERR_OK && (!session || (op->exclusive && handle_is_marked(handle, HANDOVER_STALE))))
         code = ERR_SESSION_EXPIRED;
     mutex_unlock(&handle->lock);
@@ -177,7 +178,8 @@ static void lock_after_pause(struct call *call);
 static void begin_lock(struct handle *handle, fuse_req_t req, const struct op_lock *op)
 {
     const bool needs_replica = !unnamed_is(op->id) && !handle_lost(handle);
-    if (!needs_replica || !pause_is_due(req, PAUSE_THROUGHOUT) || locks_keep_place(handle->mount->locks, op)) {
+    const bool pauses = needs_replica && (op->exclusive ? pause_is_due : pause_is_due_to_share)(req, PAUSE_THROUGHOUT);
+    if (!pauses || locks_keep_place(handle->mount->locks, op)) {
         ask_lock(handle, req, op);
         return;
     }

@@ -35,12 +35,17 @@ static enum client_outage outage_of(const struct mount *mount)
     return outage == OUTAGE_NONE && !atomic_load(&mount->own_session) ? OUTAGE_TOLERATED : outage;
 }
 
-bool pause_is_due(fuse_req_t req, enum pause_span span)
+bool pause_is_due_to_share(fuse_req_t req, enum pause_span span)
 {
     const struct mount *mount = mount_of(req);
     struct result result;
-    return !mount->read_only && span_covers(span, outage_of(mount)) &&
-           !request_resumed(mount, request_unique(), &result) && fence_check_claim(req, CLAIM_ANY) == ERR_OK;
+    return span_covers(span, outage_of(mount)) && !request_resumed(mount, request_unique(), &result) &&
+           fence_check_claim(req, CLAIM_ANY) == ERR_OK;
+}
+
+bool pause_is_due(fuse_req_t req, enum pause_span span)
+{
+    return !mount_of(req)->read_only && pause_is_due_to_share(req, span);
 }
 
 bool pause_is_due_for(fuse_req_t req, const struct handle *handle, enum pause_span span)

@@ -21,6 +21,8 @@ void pauses_resume_due(struct mount *mount);
 
 /* Returns whether the current request has to wait. A request that would fail after the outage too does not wait. */
 bool pause_is_due(fuse_req_t req, enum pause_span span);
+/* Returns the same for a shared lock, which a read-only mount may take too. */
+bool pause_is_due_to_share(fuse_req_t req, enum pause_span span);
 /* Returns the same for a request through a locked handle. A file without a name needs no replica. */
 bool pause_is_due_for(fuse_req_t req, const struct handle *handle, enum pause_span span);
 /* Returns whether a change of this znode's attributes may wait. For a directory, that would keep readers out. */

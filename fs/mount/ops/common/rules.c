@@ -38,8 +38,13 @@ static void explain_fence(pid_t tid)
 
 int mount_may_claim(fuse_req_t req, uint64_t claim)
 {
+    return mount_of(req)->read_only ? ERR_READ_ONLY : mount_may_share(req, claim);
+}
+
+int mount_may_share(fuse_req_t req, uint64_t claim)
+{
     struct mount *mount = mount_of(req);
-    int code = mount->read_only ? ERR_READ_ONLY : fence_check_claim(req, claim);
+    int code = fence_check_claim(req, claim);
     if (code == ERR_SESSION_EXPIRED && !fence_advise_restart(mount, fuse_req_ctx(req)->pid, claim))
         explain_fence(fuse_req_ctx(req)->pid);
     return code != ERR_OK ? code : client_writable(mount->client);

@@ -13,6 +13,8 @@ bool mount_ghost(struct mount *mount, fuse_req_t req);
 int mount_may_change(fuse_req_t req);
 /* Does the same for a call that only prepares or takes this claim (claim.h). */
 int mount_may_claim(fuse_req_t req, uint64_t claim);
+/* Does the same for a shared lock, which a read-only mount may take too. */
+int mount_may_share(fuse_req_t req, uint64_t claim);
 
 /* Returns whether this mount shows a znode. An unborn file is shown only where it is being written, and not while it is
  * being removed. */
