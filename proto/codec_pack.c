@@ -315,6 +315,7 @@ static Pact__Lock *pack_lock(struct arena *arena, const struct op_lock *from)
     to->space = from->space;
     to->exclusive = from->exclusive;
     to->wait = from->wait;
+    to->nested = from->nested;
     to->owner = from->owner;
     to->handle = from->handle;
     to->start = from->start;

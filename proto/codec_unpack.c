@@ -215,6 +215,7 @@ static bool unpack_lock(const Pact__Lock *from, struct op_lock *to)
                            .space = from->space,
                            .exclusive = from->exclusive,
                            .wait = from->wait,
+                           .nested = from->nested,
                            .owner = from->owner,
                            .handle = from->handle,
                            .start = from->start,

@@ -545,6 +545,9 @@ struct op_lock {
     enum lock_space space;
     bool exclusive; /* else shared */
     bool wait;
+    /* The asker works under another owner's shared lock, for which the waiters may be waiting. So only holders can keep
+     * this request out. It is ignored for an exclusive lock, and before state version 18. */
+    bool nested;
     /* a number that the session chooses: of the open file description (FLOCK) or the file table (POSIX) */
     uint64_t owner;
     uint64_t handle;      /* the open file description through which the lock was requested */

@@ -25,7 +25,7 @@
  * STATE_VERSION, and with INVALID below the state's version. */
 enum {
     STATE_VERSION_SPARING = 15, /* SUBSCRIBE_NEXT_CONTENT, VIEW_LAST_CONTENT, and bodies without a draft */
-    STATE_VERSION = 17,
+    STATE_VERSION = 18,
     STATE_VERSION_MIN = 1,
     STATE_VERSION_MEMBERS = 2,
     STATE_VERSION_LOCKS = 3,
@@ -76,6 +76,7 @@ enum {
     STATE_VERSION_SESSION_IDS = 17,    /* op_create_session.least_id */
     STATE_VERSION_RESTORED_MODES = 17, /* op_restore.replace changes the mode together with the ACL list */
     STATE_VERSION_ZK_ORIGIN = 17,      /* zk_origin.h, and op_take_session.principal */
+    STATE_VERSION_NESTED_LOCKS = 18,   /* op_lock.nested */
 };
 
 struct state;

@@ -291,7 +291,8 @@ int model_lock(struct model *model, const struct op_lock *op, struct result *res
     for (size_t i = 0; i < locks->wait_count; i++)
         if (same(&locks->waits[i].owner, &wait.owner))
             locks->waits[i].threads = wait.threads = true;
-    if (!blocked(model, &wait, locks->wait_count)) {
+    const bool ignores_queue = op->nested && !op->exclusive && model->version >= 18;
+    if (!blocked(model, &wait, ignores_queue ? 0 : locks->wait_count)) {
         take(model, &wait);
     } else {
         if (!op->wait)

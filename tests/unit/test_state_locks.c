@@ -156,6 +156,41 @@ static void test_a_writer_does_not_starve(void **arg)
 }
 
 /* flock(2): who changes the kind and may wait gives up what he has; who may not wait keeps it. */
+static int nested_flock(struct story *story, enum how how)
+{
+    struct op_lock op = flock_op(how, 2);
+    op.nested = true;
+    return lock(story, 1, op);
+}
+
+static void test_a_nested_reader_passes_only_waiters(void **arg)
+{
+    struct story *story = *arg;
+    assert_int_equal(flock_as(story, 1, SHARED), ERR_OK);
+    assert_int_equal(flock_as(story, 2, EXCLUSIVE | WAITING), ERR_LOCK_WAITS);
+    assert_int_equal(nested_flock(story, EXCLUSIVE), ERR_LOCKED);
+    assert_int_equal(nested_flock(story, SHARED | WAITING), ERR_OK);
+    assert_int_equal(unflock(story, 1), ERR_OK);
+    assert_string_equal(locks(story), "s1 | x2");
+    assert_int_equal(unlock(story, 1, (struct op_unlock){.scope = UNLOCK_HANDLE, .handle = 2}), ERR_OK);
+    assert_int_equal(nested_flock(story, SHARED | WAITING), ERR_LOCK_WAITS);
+    assert_string_equal(locks(story), "x2 | s1");
+}
+
+static void test_version_17_queues_a_nested_reader(void **unused)
+{
+    struct story *story = story_new();
+    (void)unused;
+    story_version(story, STATE_VERSION_NESTED_LOCKS - 1);
+    story_session(story, 2);
+    story_session(story, 1);
+    assert_int_equal(story_make(story, "f", KIND_FILE), ERR_OK);
+    assert_int_equal(flock_as(story, 1, SHARED), ERR_OK);
+    assert_int_equal(flock_as(story, 2, EXCLUSIVE | WAITING), ERR_LOCK_WAITS);
+    assert_int_equal(nested_flock(story, SHARED | WAITING), ERR_LOCK_WAITS);
+    story_free(story);
+}
+
 static void test_a_flock_changes_kind(void **arg)
 {
     struct story *story = *arg;
@@ -569,6 +604,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(test_first_come_first_served),
         STORY(test_a_writer_does_not_starve),
+        STORY(test_a_nested_reader_passes_only_waiters),
+        cmocka_unit_test(test_version_17_queues_a_nested_reader),
         STORY(test_a_flock_changes_kind),
         STORY(test_flock_and_fcntl_do_not_see_each_other),
         STORY(test_ranges),

@@ -50,6 +50,9 @@ void locks_expired(struct locks *locks);
 
 /* --- locking --- */
 
+/* Returns whether the request is for a shared lock that its process, or an ancestor, holds already (op_lock.nested).
+ * The caller holds no lock. */
+bool lock_is_nested(struct locks *locks, const struct op_lock *op);
 /* Submits a lock request and answers it when it ends. The caller has checked `op` in `session`; the command is
  * borrowed. */
 void lock_ask(struct handle *handle, fuse_req_t req, const struct op_lock *op, uint64_t session);

@@ -100,6 +100,7 @@ static void send_lock(struct handle *handle, fuse_req_t req, const struct op_loc
     } else {
         fence_sees(mount, fuse_req_ctx(req)->pid);
         give_birth(req, handle);
+        op->nested = lock_is_nested(mount->locks, op);
         lock_ask(handle, req, op, session);
     }
     handle_unref(handle);

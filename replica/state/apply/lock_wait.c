@@ -253,6 +253,11 @@ const struct lock *lock_blocker(const struct state *state, const struct lock *lo
     return other;
 }
 
+bool lock_meets_holder(const struct lock *lock)
+{
+    return lock->locked != NULL && blocking_holder(lock->locked, lock) != NULL;
+}
+
 bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach,
                 const struct lock_cover *cover)
 {

@@ -17,8 +17,10 @@ void lock_reach_forget(struct lock_reach *reach);
 /* What keeps a lock from being granted; NULL: nothing. `lock` waits already, or is not in the table: then it would come
  * last, and lock->locked may be NULL. */
 const struct lock *lock_blocker(const struct state *state, const struct lock *lock);
-/* The same of one that waits, again and again: it stays with the holder that was found to be in its way, until that one
- * leaves. */
+/* Returns whether a holder is in the way of such a lock. Waiters do not count. */
+bool lock_meets_holder(const struct lock *lock);
+/* The same as lock_blocker of one that waits, again and again: it stays with the holder that was found to be in its
+ * way, until that one leaves. */
 bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reach *reach,
                 const struct lock_cover *cover);
 /* Whether the owner would wait for itself, if this one, not in the table yet, waited. From version 5 on: for what is

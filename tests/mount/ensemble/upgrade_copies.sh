@@ -1,5 +1,5 @@
 #!/bin/bash
-# The commands of 1.4.0 that copy the whole tree work at state version 17, and both releases restore such a backup.
+# The commands of 1.4.0 that copy the whole tree work at the newest state version, and both releases restore such a backup.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/released.common
@@ -15,7 +15,7 @@ start_ensemble 3 --history 1h
 stop_replica 1
 start_replica 1 --history 1h --zookeeper "$zookeeper"
 has_version() { ctl status | grep "state version $1"; }
-check "the ensemble has switched" eventually has_version 17
+check "the ensemble has switched" eventually has_version "$(newest_version)"
 check "a ZooKeeper client opens a session with a long id" python3 -c "
 from kazoo.client import KazooClient
 zk = KazooClient('$zookeeper', timeout=300)
