@@ -1,9 +1,8 @@
 #!/usr/bin/python3
 """A fair lock for Python's standard library. Write `with fair_lock(DIRECTORY):` around the work."""
 import contextlib
+import fcntl
 import os
-import socket
-import time
 import uuid
 from collections.abc import Iterator
 
@@ -13,31 +12,23 @@ class LockLost(OSError):
 
 
 @contextlib.contextmanager
-def fair_lock(directory: str) -> Iterator[None]:
-    """Raises OSError if the lock cannot be taken, and LockLost after work that may have lost the lock."""
-    me = f'-{socket.gethostname()}-{uuid.uuid4()}'
-    os.makedirs(directory, exist_ok=True)
-    # {seq} becomes the next number. {owner=PID} removes the entry when this process ends, even by a crash.
-    os.mkdir(f'{directory}/{{seq}}{{owner={os.getpid()}}}{me}')
-
-    def look() -> tuple[str, bool]:
-        queue = sorted(name for name in os.listdir(directory) if name[0].isdigit())
-        for name in queue:
-            if name.endswith(me):
-                return name, name == queue[0]
-        raise LockLost(f'{directory}: the place in the queue is lost')
-
-    mine, is_first = look()
-    try:
-        while not is_first:
-            time.sleep(0.1)
-            mine, is_first = look()
-        yield
-    finally:
+def fair_lock(directory: str) -> Iterator[int]:
+    """Yields the lock's descriptor. Raises OSError if the lock cannot be taken, and LockLost if it may have been lost."""
+    def flock(operation: int) -> None:
         try:
-            os.rmdir(f'{directory}/{mine}')
+            fcntl.flock(turn, operation)
         except OSError as error:
             raise LockLost(f'{directory}: the lock may have been lost') from error
+
+    me = f'-{os.uname().nodename}-{uuid.uuid4()}'
+    os.makedirs(f'{directory}/{{seq}}{{owner={os.getpid()}}}{me}')
+    mine = next((name for name in os.listdir(directory) if name.endswith(me)), me)
+    with open(f'{directory}/{mine}/.pact/turn', 'rb') as turn:
+        flock(fcntl.LOCK_EX)
+        try:
+            yield turn.fileno()
+        finally:
+            flock(fcntl.LOCK_UN)
 
 
 if __name__ == '__main__':

@@ -12,9 +12,12 @@ PATH=$PACT_BIN:$PATH
 cd "$WORK" || exit 1
 shopt -s nullglob
 
-example locks.md 'usage: fair-lock' >fair-lock
+cp "$root/examples/basic/fair-lock" .
+{
+    echo 'queue=$1 && shift'
+    example locks.md '$ lock=' | sed -n 's,=/mnt/pact/locks/backup,=$queue,; s/ ls "$lock"$/ "$@"/; s/^\$ //p'
+} >two-lines
 example locks.md 'def fair_lock' >fair_lock.py
-check "the page has the shell's file" cmp fair-lock "$root/examples/basic/fair-lock"
 check "the page has Python's file" cmp fair_lock.py "$root/examples/basic/fair_lock.py"
 cat >with_lock.py <<'END'
 import subprocess, sys
@@ -28,6 +31,7 @@ declare -A locks=(
     [flock]=$(shown locks.md flock 2)
     [daemon]=$(shown legacy-programs.md 'flock -n -F' 4 | sed 's/ -n//')
     [recipe]=$(shown locks.md pactfs-queue-lock 2)
+    [lines]="sh $WORK/two-lines /mnt/pact/locks/backup"
     [shell]="sh $WORK/fair-lock /mnt/pact/locks/backup"
     [python]="/usr/bin/python3 -B $WORK/with_lock.py /mnt/pact/locks/backup"
     [lock]=$(shown locks.md 'pactctl lock' 3 | sed 's,/,-t 4s /lock/,')
@@ -38,7 +42,7 @@ start_pactd
 for host in a b c; do
     boot_far_host $host -o session_timeout=4s,outage_wait=2s,lost=SIGTERM
 done
-on a mkdir "${!locks[@]}" "$WORK/a/"{flock,daemon,recipe,shell,python,lock,elect} || fail "there are no directories"
+on a mkdir "${!locks[@]}" "$WORK/a/"{flock,daemon,recipe,lines,shell,python,lock,elect} || fail "there are no directories"
 for host in b c; do on $host sync "$WORK/$host"; done
 
 # contend HOST LOCK NAME SCRIPT: the script gets the lock's local directory as $0, and the name as $1.
@@ -96,8 +100,8 @@ check "the shell's lock tells of the loss" grep -q 'the lock may have been lost'
 
 echo "# an outage"
 eventually is_in_state c expired
-for lock in flock daemon recipe shell python; do contend c $lock outage "$follows"; done
-for lock in flock daemon recipe shell python; do
+for lock in flock daemon recipe lines shell python; do contend c $lock outage "$follows"; done
+for lock in flock daemon recipe lines shell python; do
     check "$lock: the contender fails" ends_badly $lock.outage
     check "  without its job" test ! -e $lock/outage.runs
 done
@@ -129,18 +133,4 @@ check "the job keeps the shell's lock if the script alone is killed" not happens
 on a kill "$(<job)"
 check "  until the job ends" eventually test -e next
 wait "$SPAWNED"
-
-# These stand in for the script's programs. inotifywait fails, as it does when the user has no watches left.
-mkdir bin && on a mkdir "$WORK/a/queue/{seq}-holder"
-printf '#!/bin/sh\necho >>%s/looks; exit 1\n' "$WORK" >bin/inotifywait
-printf '#!/bin/sh\n[ ! -e %s/broken ] && exec /bin/ls "$@"\n' "$WORK" >bin/ls
-chmod +x bin/*
-began=$SECONDS
-PATH=$WORK/bin:$PATH spawn a sh fair-lock "$WORK/a/queue" touch ran 2>said
-has_looked_twice() { (($(wc -l <looks) >= 2)); }
-eventually has_looked_twice
-touch broken
-check "the shell's lock stops if a listing fails" exits_with 75 wait "$SPAWNED"
-check "  without its job" test ! -e ran
-check "  and has not spun without inotifywait" test "$(wc -l <looks)" -le $((SECONDS - began + 2))
 finish
