@@ -123,6 +123,11 @@ const struct node *node_next_sibling(const struct node *node)
     return node->next;
 }
 
+const struct node *node_previous_sibling(const struct node *node)
+{
+    return node->prev;
+}
+
 struct bytes node_xattrs(const struct node *name)
 {
     const struct node *node = node_target(name);

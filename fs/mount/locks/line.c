@@ -28,6 +28,8 @@ static bool is_ahead(const struct node *node, const struct node_stat *own, int64
     return is_earlier && number_below(node_name(node), number) != NO_SEQUENCE;
 }
 
+/* Names mostly reach the view in the order of their creation. So the search ends at its first step, unless the entry is
+ * the first. */
 int line_find_ahead(const struct state *state, uint64_t id, struct node_stat *ahead)
 {
     const struct node *entry = state_node(state, id), *directory = entry ? node_parent(state, entry) : NULL;
@@ -42,10 +44,13 @@ int line_find_ahead(const struct state *state, uint64_t id, struct node_stat *ah
     const int64_t number = number_below(node_name(entry), (int64_t)parent.sequence);
     if (number == NO_SEQUENCE)
         return ERR_NOT_PERMITTED;
-    struct node_stat stat;
-    for (const struct node *node = node_first_child(directory); node; node = node_next_sibling(node))
-        if (is_ahead(node, &own, number, &stat))
-            *ahead = stat;
+    for (const struct node *node = entry; (node = node_previous_sibling(node));)
+        if (is_ahead(node, &own, number, ahead))
+            return ERR_OK;
+    for (const struct node *node = entry; (node = node_next_sibling(node));)
+        if (is_ahead(node, &own, number, ahead))
+            return ERR_OK;
+    *ahead = (struct node_stat){0};
     return ERR_OK;
 }
 
