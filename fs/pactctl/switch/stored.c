@@ -1,88 +1,13 @@
 #include "fs/pactctl/switch/stored.h"
 
 #include "proto/base/memory.h"
-#include "proto/codec.h"
 #include "replica/backup/store_snapshot.h"
-#include "replica/state/apply/apply.h"
-#include "replica/state/load/loader.h"
+#include "replica/backup/stored_state.h"
 #include "replica/state/zk_origin.h"
 
-enum {
-    PIECE_BYTES = 256 * 1024,
-    LIVE_READS = 5, /* A store can look damaged while its replica writes. */
-};
+enum { LIVE_READS = 5 }; /* A store can look damaged while its replica writes. */
 
 /* --- reading --- */
-
-static int load_stored_snapshot(struct snapshot_reader *reader, struct state **state)
-{
-    struct snapshot_loader *loader = loader_new();
-    uint8_t *piece = mem_alloc(PIECE_BYTES);
-    size_t len;
-    int code;
-    while ((code = snapshot_reader_next(reader, piece, PIECE_BYTES, &len)) == ERR_OK && len > 0)
-        loader_feed(loader, piece, len); /* loader_finish repeats the first error. */
-    free(piece);
-    if (code == ERR_OK)
-        code = loader_finish(loader, state);
-    if (code != ERR_OK)
-        loader_free(loader);
-    return code;
-}
-
-/* A damaged snapshot is passed over, as a replica does. */
-static int load_whole_snapshot(struct store *store, struct state **state)
-{
-    int code = ERR_CORRUPT;
-    for (uint64_t before = 0; code == ERR_CORRUPT;) {
-        struct snapshot_reader *reader;
-        code = snapshot_reader_open(store, before, &reader);
-        if (code == ERR_NO_NODE) {
-            *state = state_new();
-            return ERR_OK;
-        }
-        if (code != ERR_OK)
-            return code;
-        before = snapshot_reader_zxid(reader);
-        code = load_stored_snapshot(reader, state);
-        snapshot_reader_close(reader);
-    }
-    return code;
-}
-
-static int apply_next_entry(struct log_reader *log, struct arena *arena, struct state *state)
-{
-    struct entry entry;
-    struct result result;
-    struct bytes bytes;
-    uint64_t zxid;
-    arena_reset(arena);
-    int code = log_reader_next(log, &zxid, &bytes);
-    if (code == ERR_OK)
-        code = zxid > state_zxid(state) ? decode_entry(bytes, arena, &entry) : ERR_CORRUPT;
-    if (code != ERR_OK)
-        return code;
-    if (entry.zxid != zxid)
-        return ERR_CORRUPT;
-    if (entry.request.kind == OP_SET_STATE_VERSION && entry.session == 0 && entry.request.state_version > STATE_VERSION)
-        return ERR_BAD_FORMAT;
-    state_apply(state, &entry, &result, NULL);
-    return ERR_OK;
-}
-
-static int apply_stored_log(struct store *store, struct state *state)
-{
-    struct log_reader *log = NULL;
-    if (store_last_zxid(store) <= state_zxid(state))
-        return ERR_OK;
-    struct arena *arena = arena_new();
-    int code = log_reader_open(store, state_zxid(state), &log);
-    while (code == ERR_OK && state_zxid(state) < store_last_zxid(store))
-        code = apply_next_entry(log, arena, state);
-    log_reader_close(log);
-    arena_free(arena);
-    return code;
-}
 
 static int read_disk(const struct disk *disk, struct stored *stored, char *text, size_t text_len)
 {
@@ -92,10 +17,7 @@ static int read_disk(const struct disk *disk, struct stored *stored, char *text,
         return code;
     state_free(stored->state);
     *stored = (struct stored){NULL, store_epochs(store), store_start_notes(store), store_member_ids(store)};
-    code = load_whole_snapshot(store, &stored->state);
-    if (code == ERR_OK)
-        code = apply_stored_log(store, stored->state);
-    snprintf(text, text_len, "%s", *store_error(store) != '\0' ? store_error(store) : error_text(code));
+    code = stored_state_read(store, 0, &stored->state, text, text_len);
     store_close(store);
     return code;
 }
