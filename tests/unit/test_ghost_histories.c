@@ -37,6 +37,7 @@ struct model {
     struct ghost_job *taken[TAKEN];
     unsigned done, circles;
     bool exact; /* nothing may be left out or given another form */
+    bool once;  /* A node or a name changes again only after its last change was announced, so nothing can merge. */
     bool both;  /* half of it is done through this mount: of the order only what is told last of a name counts */
     bool has[NODES][NAMES];
     /* Of each directory, what happened in it and was not told yet; only if exact. */
@@ -110,6 +111,17 @@ static uint64_t some(struct model *m, bool directory)
     return 1;
 }
 
+static bool is_settled(const struct model *m, uint64_t id)
+{
+    const struct model_node *now = &m->now[id], *told = &m->told[id];
+    return !m->once || (told->alive && told->parent == now->parent && told->name == now->name);
+}
+
+static bool is_slot_settled(const struct model *m, uint64_t parent, int name)
+{
+    return !m->once || at(m, m->told, parent, name) == at(m, m->now, parent, name);
+}
+
 static void note_step(struct model *m, uint64_t directory, enum ghost_kind kind, uint64_t id)
 {
     if (!m->exact)
@@ -142,6 +154,14 @@ static struct ghost_change about(const struct model *m, enum ghost_kind kind, ui
                                  .name = NAME[node->name]};
 }
 
+static bool has_another_name(const struct model *m, uint64_t id)
+{
+    for (uint64_t other = 2; id && other < m->next; other++)
+        if (other != id && m->now[other].alive && m->now[other].znode == m->now[id].znode)
+            return true;
+    return false;
+}
+
 static void set_other(const struct model *m, struct ghost_change *change, uint64_t id)
 {
     change->other = m->now[id].znode;
@@ -166,7 +186,8 @@ static void tell_names(struct model *m, const struct ghost_change *c)
         m->has[c->parent][name_of(c->name)] = c->kind == GHOST_CREATE;
     if (c->kind != GHOST_RENAME && c->kind != GHOST_EXCHANGE)
         return;
-    m->has[c->parent][name_of(c->name)] = c->kind == GHOST_EXCHANGE;
+    if (c->parent)
+        m->has[c->parent][name_of(c->name)] = c->kind == GHOST_EXCHANGE;
     m->has[c->to_parent][name_of(c->to_name)] = true;
 }
 
@@ -186,6 +207,8 @@ static void make(struct model *m, uint64_t file)
     uint64_t parent = some(m, true);
     int name = (int)draw(m, NAMES);
     if (m->next == NODES || m->alive == LIVE || depth(m, parent) == DEPTH || at(m, m->now, parent, name))
+        return;
+    if (!is_slot_settled(m, parent, name))
         return;
     uint64_t id = m->next++;
     enum node_kind kind = !file && draw(m, 2) ? KIND_DIRECTORY : KIND_FILE;
@@ -212,9 +235,10 @@ static void do_link(struct model *m)
 static void do_delete(struct model *m)
 {
     uint64_t id = some(m, false);
-    if (id == 1 || has_children(m, m->now, id))
+    if (id == 1 || has_children(m, m->now, id) || !is_settled(m, id))
         return;
     struct ghost_change change = about(m, GHOST_DELETE, id);
+    change.linked = has_another_name(m, id);
     m->now[id].alive = false;
     m->alive--;
     note_step(m, change.parent, GHOST_DELETE, id);
@@ -230,10 +254,16 @@ static void do_rename(struct model *m)
         return;
     if (other && (m->now[other].kind != m->now[id].kind || has_children(m, m->now, other)))
         return;
+    if (!is_settled(m, id) || !is_slot_settled(m, to, name))
+        return;
+    /* A difference announces the replacement of a directory as two changes. */
+    if (m->once && other && m->now[other].kind == KIND_DIRECTORY)
+        return;
     struct ghost_change change = about(m, GHOST_RENAME, id);
     change.to_parent = to;
     change.to_name = NAME[name];
     set_other(m, &change, other);
+    change.linked = has_another_name(m, other);
     if (other) {
         m->now[other].alive = false;
         m->alive--;
@@ -250,6 +280,8 @@ static void do_exchange(struct model *m)
 {
     uint64_t a = some(m, false), b = some(m, false);
     if (a == 1 || b == 1 || m->now[a].znode == m->now[b].znode || below(m->now, a, b) || below(m->now, b, a))
+        return;
+    if (m->once) /* An exchange is a cycle of two moves. */
         return;
     struct ghost_change change = about(m, GHOST_EXCHANGE, a);
     struct model_node was = m->now[a];
@@ -338,7 +370,14 @@ static void tell_create(struct model *m, const struct ghost_change *c)
 
 static void tell_rename(struct model *m, const struct ghost_change *c)
 {
-    assert_int_equal(at(m, m->told, c->parent, name_of(c->name)), name_in(c));
+    if (c->parent) {
+        assert_int_equal(at(m, m->told, c->parent, name_of(c->name)), name_in(c));
+    } else {
+        assert_false(m->exact || m->told[name_in(c)].alive || c->node_kind == KIND_DIRECTORY);
+        m->told[name_in(c)].kind = c->node_kind;
+        if (c->name_id)
+            tell_links(m, c->id);
+    }
     assert_false(below(m->told, c->to_parent, name_in(c))); /* the kernel would refuse */
     if (c->kind == GHOST_EXCHANGE) {
         assert_false(below(m->told, c->parent, other_in(c)));
@@ -350,6 +389,7 @@ static void tell_rename(struct model *m, const struct ghost_change *c)
         tell_slot(m, c->to_parent, name_of(c->to_name), other_in(c));
         tell_links(m, c->other);
     }
+    m->told[name_in(c)].alive = true;
     m->told[name_in(c)].parent = c->to_parent;
     m->told[name_in(c)].name = name_of(c->to_name);
 }
@@ -374,7 +414,7 @@ static void tell(struct model *m, const struct ghost_change *c)
         break;
     case GHOST_DATA:
     case GHOST_ATTR:
-        assert_int_equal(at(m, m->told, c->parent, name_of(c->name)), name_in(c));
+        assert_true(c->nameless || at(m, m->told, c->parent, name_of(c->name)) == name_in(c));
         tell_content(m, c->id, c->kind == GHOST_DATA);
         return;
     case GHOST_TOUCH:
@@ -474,6 +514,7 @@ static void history(uint64_t seed, size_t limit, unsigned slow, bool exact, unsi
     struct model *m = calloc(1, sizeof *m);
     assert_non_null(m);
     m->exact = exact;
+    m->once = exact && limit < NODES;
     history_of(m, seed, limit, slow);
     compare(m);
     for (uint64_t id = 1; id < m->next; id++) {
@@ -507,6 +548,16 @@ static void test_random_histories_beyond_the_limit(void **unused)
     print_message("beyond the limit %u times; %u names made anew because moves formed a circle\n", overflows, circles);
 }
 
+/* Changes that cannot merge keep their order beyond the limit too. */
+static void test_random_orders_beyond_the_limit(void **unused)
+{
+    (void)unused;
+    unsigned circles = 0, overflows = 0;
+    FOR_SEEDS (seed, 120)
+        history(seed, 2 + seed % 4, 5 + (unsigned)seed % 5, true, &circles, &overflows);
+    assert_true(overflows > 120);
+}
+
 /* When half of it is done here and told at once, what is told last of each name is right; below the limit and not. */
 static void test_random_histories_of_both(void **unused)
 {
@@ -527,6 +578,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_histories_below_the_limit),
         cmocka_unit_test(test_random_histories_beyond_the_limit),
+        cmocka_unit_test(test_random_orders_beyond_the_limit),
         cmocka_unit_test(test_random_histories_of_both),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

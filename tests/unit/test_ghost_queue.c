@@ -192,8 +192,8 @@ static void test_data_goes_with_the_create(void **unused)
     expect_empty(queue);
 }
 
-/* Beyond the limit only what differs in the end is announced: names that came and went are not, the usual
- * write-and-rename is a new file at the old name. */
+/* Beyond the limit only what differs in the end is announced: names that came and went are not, and the usual
+ * write-and-rename is one rename from nowhere that replaces the old file. */
 static void test_beyond_the_limit(void **unused)
 {
     (void)unused;
@@ -214,10 +214,12 @@ static void test_beyond_the_limit(void **unused)
     assert_int_equal(ghost_queue_info(queue).overflows, 1);
     expect_done(queue, GHOST_CREATE, 10);
     expect_done(queue, GHOST_CREATE, 11);
-    expect_done(queue, GHOST_DELETE, 11);
-    struct ghost_job *job = expect(queue, GHOST_CREATE, 199);
-    assert_string_equal(job->change.name, "b");
+    struct ghost_job *job = expect(queue, GHOST_RENAME, 199);
+    assert_int_equal(job->change.parent, 0);
+    assert_int_equal(job->change.other, 11);
+    assert_string_equal(job->change.to_name, "b");
     ghost_queue_done(queue, job);
+    expect_done(queue, GHOST_DATA, 199);
     expect_empty(queue);
 }
 
@@ -269,6 +271,48 @@ static void test_full_of_a_stuck_directory(void **unused)
         ghost_queue_done(queue, job);
     }
     expect_empty(queue);
+}
+
+/* A file that is written through another file's inode has no name, which the difference would take for the root's. */
+static void test_nameless_change_beyond_the_limit(void **unused)
+{
+    (void)unused;
+    struct ghost_queue *queue = ghost_queue_new(2, no_parent, NULL);
+    struct ghost_change close = named(GHOST_DATA, 20, 0, "");
+    close.nameless = true;
+    for (uint64_t id = 10; id < 13; id++)
+        push(queue, GHOST_ATTR, id, 1, "a");
+    ghost_queue_push(queue, &close);
+    ghost_queue_push(queue, &close);
+    struct ghost_job *stuck = expect(queue, GHOST_ATTR, 10), *job = expect(queue, GHOST_DATA, 20);
+    assert_true(job->change.nameless);
+    ghost_queue_done(queue, job);
+    ghost_queue_done(queue, stuck);
+    expect_done(queue, GHOST_ATTR, 11);
+    expect_done(queue, GHOST_ATTR, 12);
+    expect_empty(queue);
+}
+
+/* While jobs of large directories are ready, a change elsewhere does not stay in the difference behind them. */
+static void test_large_change_holds_up_nobody(void **unused)
+{
+    enum { LIMIT = 1000, DIRECTORIES = 10, EACH = 1000, QUIET = 99, FIRST_ID = 100 };
+    char name[16];
+    (void)unused;
+    struct ghost_queue *queue = ghost_queue_new(LIMIT, no_parent, NULL);
+    for (uint64_t directory = 0; directory < DIRECTORIES; directory++) {
+        for (uint64_t i = 0; i < EACH; i++) {
+            snprintf(name, sizeof name, "%u", (unsigned)i);
+            push(queue, GHOST_DELETE, FIRST_ID + directory * EACH + i, 2 + directory, name);
+        }
+        push_directory(queue, GHOST_DELETE, 2 + directory, 1, (const char[]){(char)('a' + directory), 0});
+    }
+    push(queue, GHOST_DATA, QUIET, 50, "config");
+    unsigned ahead = 0;
+    for (struct ghost_job *job; (job = ghost_queue_take(queue))->change.id != QUIET; ahead++)
+        ghost_queue_done(queue, job);
+    assert_in_range(ahead, 0, 3 * DIRECTORIES);
+    ghost_queue_free(queue);
 }
 
 /* Freed with jobs waiting in several lanes and in the difference: the sanitizer sees to it that nothing is lost. */
@@ -431,11 +475,13 @@ static void test_own_changes_beyond_the_limit(void **unused)
     overtake(queue, GHOST_DELETE, 23, "d");
     overtake(queue, GHOST_DELETE, 24, "f");
     overtake(queue, GHOST_CREATE, 31, "g");
-    for (uint64_t id = 10; id < 18; id++)
-        expect_told(queue, GHOST_CREATE, id);
-    expect_told(queue, GHOST_DELETE, 22);
+    struct ghost_job *stuck = expect(queue, GHOST_CREATE, 10);
+    expect_told(queue, GHOST_RENAME, 30);
+    expect_told(queue, GHOST_DATA, 30);
     expect_told(queue, GHOST_DELETE, 24);
-    expect_told(queue, GHOST_CREATE, 30);
+    ghost_queue_done(queue, stuck);
+    for (uint64_t id = 11; id < 18; id++)
+        expect_told(queue, GHOST_CREATE, id);
     expect_empty(queue);
 }
 
@@ -574,7 +620,9 @@ static void test_no_close_is_lost_or_made_up(void **unused)
         assert_int_equal(change.stays_open, cases[i].stays_open);
         assert_int_equal(change.unmodified, cases[i].unmodified);
         assert_int_equal(change.reopened, cases[i].reopened);
-        assert_int_equal(merged(cases[i].letters, ghost_queue_push_difference).stays_open, cases[i].stays_open);
+        const struct ghost_change different = merged(cases[i].letters, ghost_queue_push_difference);
+        assert_int_equal(different.stays_open, cases[i].stays_open);
+        assert_int_equal(different.reopened, cases[i].reopened);
     }
 }
 
@@ -591,6 +639,8 @@ int main(void)
         cmocka_unit_test(test_beyond_the_limit),
         cmocka_unit_test(test_difference_of_two_trees),
         cmocka_unit_test(test_full_of_a_stuck_directory),
+        cmocka_unit_test(test_nameless_change_beyond_the_limit),
+        cmocka_unit_test(test_large_change_holds_up_nobody),
         cmocka_unit_test(test_free_while_full),
         cmocka_unit_test(test_own_changes_in_order),
         cmocka_unit_test(test_removed_here_before_it_was_told),

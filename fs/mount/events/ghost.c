@@ -186,6 +186,20 @@ static void end_replaced(struct ghosts *ghosts, const struct ghost_change *renam
                                                                .to_name = ""});
 }
 
+/* Returns the zxid at which a step of a difference has most likely happened. A removal leaves no zxid behind. That of a
+ * directory counts as last, because the directory's entries must leave first. */
+static uint64_t estimate_zxid(const struct ghosts *ghosts, const struct ghost_change *change)
+{
+    struct node_stat stat;
+    if (change->kind == GHOST_DELETE)
+        return change->node_kind == KIND_DIRECTORY ? change->zxid : ghosts->zxid;
+    if (mount_stat(ghosts->mount, change->id, &stat) != ERR_OK)
+        return change->zxid;
+    if (change->kind == GHOST_DATA)
+        return stat.mzxid;
+    return change->kind == GHOST_CREATE && !change->name_id ? stat.czxid : stat.change_zxid;
+}
+
 /* Queues the change at `i` and the next one if they form a pair. Returns how many changes it consumed. */
 static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const struct changes *changes, size_t i)
 {
@@ -226,6 +240,8 @@ static size_t push_change(struct ghosts *ghosts, push_function *to_queue, const 
         ghost_queue_overtake(ghosts->queue, &ghost);
         end_replaced(ghosts, &ghost);
     } else {
+        if (to_queue == ghost_queue_push_difference)
+            ghost.zxid = estimate_zxid(ghosts, &ghost);
         queue_change(ghosts, to_queue, &ghost);
     }
     return replaced || exchange ? 2 : 1;

@@ -24,7 +24,7 @@ struct ghost_change {
     enum node_kind node_kind;
     uint64_t id;      /* The znode, or for GHOST_TOUCH the inode. */
     uint64_t name_id; /* The id of a hard link (node_name_id), or 0 for a file's first name. */
-    uint64_t parent;  /* The directory of `name`. */
+    uint64_t parent;  /* The directory of `name`. A RENAME with 0 brings the znode from nowhere. */
     /* RENAME, EXCHANGE: the directory of `to_name`. CREATE: the directory in which the znode was announced before, or
      * 0. */
     uint64_t to_parent;

@@ -9,10 +9,11 @@
  * Invariants
  * 1. Every record describes a change: one that is created and deleted, or moved back and not changed, is dropped.
  * 2. A record that is deleted or moved is `leaving`: found by the slot it leaves, and by that slot's directory.
- * 3. A record is announced after those it depends on: its target directories, if they are created or moved; the record
- *    that leaves its new slot; and, for a directory's deletion, the records that leave the directory. A dependency is
- *    pushed on a stack above the record. If it is on the stack already, it closes a cycle, and one record of the cycle
- *    yields. */
+ * 3. A record has an item in the agenda of each directory whose watchers get its next change.
+ * 4. A record is announced after those it depends on: its target directories, if they are created or moved; the record
+ *    that leaves its new slot; and, for a directory's deletion, the records that leave the directory. The record's
+ *    directory waits for an older dependency. A younger one is pushed on a stack above the record. If it is on the
+ * stack already, it closes a cycle, and one record of the cycle yields. */
 #include "fs/mount/events/ghost_diff.h"
 
 #include <assert.h>
@@ -21,7 +22,9 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "proto/base/limits.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 struct slot {
     uint64_t parent;
@@ -37,22 +40,35 @@ struct who {
     enum node_kind kind;
 };
 
+/* What has happened to a znode apart from its names. */
+struct content {
+    bool data, attr;
+    bool closed;   /* A writer has closed the file since it was created or written. */
+    bool reopened; /* The file was written again after that close. */
+};
+
 struct record {
     uint64_t id, znode; /* as in struct who */
     enum node_kind kind;
     struct slot *at, *to; /* owned; the same pointer if the znode stays */
-    bool data, attr, touch;
-    bool closed;  /* a writer has closed the file since it was created or written */
-    bool yields;  /* others need not wait for it to leave: that would close a circle */
-    uint64_t was; /* the directory in which its place was taken meanwhile; 0: none */
+    bool touch;
+    bool linked, returns; /* as in struct ghost_change */
+    bool renamed;         /* The znode is new, and has come to `to` by a rename. */
+    bool yields;          /* others need not wait for it to leave: that would close a circle */
+    uint64_t was;         /* the directory in which its place was taken meanwhile; 0: none */
+
+    /* `item` stands for the change of place, and then for `content`. `source_item` is its twin in the directory that a
+     * move leaves. `later_item` stands for what has followed other changes in the directory, and moves on with each
+     * further change. `item` keeps its place meanwhile, so that a busy file gets events too. */
+    struct agenda_item *item, *source_item, *later_item;
+    struct content content, later_content;
 
     bool on_stack;
     enum need need;       /* why it is on the stack, above `below` */
     struct record *below; /* NULL: the bottom */
 
-    struct record *prev, *next;                 /* all, in order of arrival */
     struct record *prev_leaving, *next_leaving; /* those that leave the same directory */
-    UT_hash_handle by_id, by_slot;
+    UT_hash_handle by_id, by_slot, by_target;
 };
 
 struct left {
@@ -64,7 +80,12 @@ struct left {
 struct ghost_diff {
     ghost_parent_of parent_of;
     void *arg;
-    struct record *list, *ids, *slots, *stack;
+    struct record *ids, *slots, *targets, *stack;
+    struct agenda *agenda;
+    struct agenda_item *turn; /* While there is a stack, this is the item whose turn has begun the stack. */
+    struct agenda_age now;    /* of the change that is being noted */
+    uint64_t newest_zxid;
+    bool has_lost_directory; /* The kernel may keep such a directory in a place that no record has. */
     struct left *left;
     struct slot *spent[2]; /* names given out by ghost_diff_next */
 };
@@ -74,6 +95,7 @@ struct ghost_diff *ghost_diff_new(ghost_parent_of parent_of, void *arg)
     struct ghost_diff *diff = mem_new(sizeof *diff);
     diff->parent_of = parent_of;
     diff->arg = arg;
+    diff->agenda = agenda_new();
     return diff;
 }
 
@@ -87,7 +109,7 @@ size_t ghost_diff_count(const struct ghost_diff *diff)
 static struct slot *slot_new(uint64_t parent, const char *name)
 {
     size_t size = strlen(name) + 1;
-    struct slot *slot = mem_alloc(sizeof *slot + size);
+    struct slot *slot = mem_new(sizeof *slot + size);
     slot->parent = parent;
     memcpy(slot->name, name, size);
     return slot;
@@ -120,6 +142,11 @@ static struct record *record_find(struct ghost_diff *diff, uint64_t id)
 static bool leaving(const struct record *record)
 {
     return record->at && record->to != record->at;
+}
+
+static bool arriving(const struct record *record)
+{
+    return record->to && record->to != record->at;
 }
 
 static struct left *left_of(struct ghost_diff *diff, uint64_t directory)
@@ -158,10 +185,14 @@ static void set_places(struct ghost_diff *diff, struct record *record, struct sl
     struct slot *old_at = record->at, *old_to = record->to;
     if (leaving(record))
         unindex_leaving(diff, record);
+    if (arriving(record))
+        HASH_DELETE(by_target, diff->targets, record);
     record->at = at;
     record->to = to;
     if (leaving(record))
         index_leaving(diff, record);
+    if (arriving(record))
+        HASH_ADD_KEYPTR(by_target, diff->targets, to, slot_size(to), record);
     if (old_at != at && old_at != to)
         free(old_at);
     if (old_to != old_at && old_to != at && old_to != to)
@@ -193,27 +224,68 @@ static struct record *record_add(struct ghost_diff *diff, const struct ghost_cha
     record->kind = who.kind;
     record->touch = change->kind == GHOST_TOUCH;
     HASH_ADD(by_id, diff->ids, id, sizeof record->id, record);
-    DL_APPEND(diff->list, record);
     return record;
+}
+
+static void remove_items(struct ghost_diff *diff, struct record *record)
+{
+    agenda_remove(diff->agenda, &record->item);
+    agenda_remove(diff->agenda, &record->source_item);
+    agenda_remove(diff->agenda, &record->later_item);
 }
 
 static void record_drop(struct ghost_diff *diff, struct record *record)
 {
     set_places(diff, record, NULL, NULL);
+    remove_items(diff, record);
     HASH_DELETE(by_id, diff->ids, record);
-    DL_DELETE(diff->list, record);
     free(record);
 }
 
-/* Keeps the first invariant. */
-static void record_settle(struct ghost_diff *diff, struct record *record)
+static bool is_changed(const struct content *content)
 {
-    bool gone = !record->at && !record->to, stays = record->at == record->to;
-    if (gone || (stays && !record->data && !record->attr))
+    return content->data || content->attr;
+}
+
+static void add_content(struct content *to, struct content more)
+{
+    if (more.data)
+        to->reopened = more.closed ? more.reopened : to->closed;
+    to->data |= more.data;
+    to->attr |= more.attr;
+    to->closed |= more.closed;
+}
+
+/* The root, a virtual file and a file without a name have no directory, and stand for themselves. */
+static struct agenda_item *add_item(struct ghost_diff *diff, struct record *record, const struct slot *slot)
+{
+    return agenda_add(diff->agenda, slot->parent ? slot->parent : record->id, diff->now, record);
+}
+
+/* Makes the whole record as young as the change that is being noted. Keeps the first and the third invariant. */
+static void record_renew(struct ghost_diff *diff, struct record *record)
+{
+    remove_items(diff, record);
+    add_content(&record->content, record->later_content);
+    record->later_content = (struct content){0};
+    if (record->at == record->to && (!record->to || !is_changed(&record->content))) {
         record_drop(diff, record);
+        return;
+    }
+    record->item = add_item(diff, record, record->to ? record->to : record->at);
+    if (record->at && record->to && record->at->parent != record->to->parent)
+        record->source_item = add_item(diff, record, record->at);
 }
 
 /* --- taking changes into account --- */
+
+static void begin_note(struct ghost_diff *diff, uint64_t zxid)
+{
+    clear_stack(diff);
+    diff->has_lost_directory &= diff->ids != NULL;
+    diff->now = (struct agenda_age){zxid, diff->now.number + 1};
+    diff->newest_zxid = number_max(diff->newest_zxid, zxid);
+}
 
 static void note_place(struct ghost_diff *diff, const struct ghost_change *change, struct who who, struct slot *from,
                        struct slot *to)
@@ -223,37 +295,54 @@ static void note_place(struct ghost_diff *diff, const struct ghost_change *chang
         record = record_add(diff, change, who);
         set_places(diff, record, from, to);
     } else {
+        record->renamed = !record->at && from;
         free(from); /* it is known where the kernel believes it to be */
         if (to && record->at && slot_same(record->at, to)) {
             free(to);
             to = record->at;
         }
-        set_places(diff, record, record->at, to);
+        set_places(diff, record, record->at && record->at->parent ? record->at : NULL, to);
         record->yields = false;
     }
-    record->data |= change->kind == GHOST_CREATE && change->data;
-    record->closed |= change->kind == GHOST_CREATE && !change->stays_open;
-    record_settle(diff, record);
+    record->linked = !to && change->linked;
+    if (record->linked && !record->at) { /* The name came and went, but the file's other names have its changes. */
+        struct slot *nowhere = slot_new(0, "");
+        set_places(diff, record, nowhere, nowhere);
+    }
+    if (change->kind == GHOST_CREATE) {
+        record->returns = change->returns;
+        add_content(&record->content, (struct content){.data = change->data, .closed = !change->stays_open});
+    }
+    record_renew(diff, record);
 }
 
 static void note_content(struct ghost_diff *diff, const struct ghost_change *change)
 {
+    const struct content content = {.data = change->kind != GHOST_ATTR,
+                                    .attr = change->kind == GHOST_ATTR,
+                                    .closed = change->kind == GHOST_DATA && !change->stays_open};
     struct record *record = record_find(diff, who_of(change).id);
     if (!record) {
         struct slot *slot = slot_new(change->parent, change->name ? change->name : "");
         record = record_add(diff, change, who_of(change));
         set_places(diff, record, slot, slot);
+        record->item = add_item(diff, record, slot);
     }
-    record->attr |= change->kind == GHOST_ATTR;
-    record->data |= change->kind != GHOST_ATTR;
-    record->closed |= change->kind == GHOST_DATA && !change->stays_open;
+    if (!record->to || (!record->later_item && agenda_covers(record->item, diff->now))) {
+        add_content(&record->content, content);
+        return;
+    }
+    add_content(&record->later_content, content);
+    if (record->later_item && agenda_covers(record->later_item, diff->now))
+        return;
+    agenda_remove(diff->agenda, &record->later_item);
+    record->later_item = add_item(diff, record, record->to);
 }
 
-void ghost_diff_note(struct ghost_diff *diff, const struct ghost_change *change)
+static void merge_into_records(struct ghost_diff *diff, const struct ghost_change *change)
 {
     uint64_t parent = change->parent, to_parent = change->to_parent;
     const char *name = change->name, *to_name = change->to_name;
-    clear_stack(diff);
     switch (change->kind) {
     case GHOST_CREATE:
         note_place(diff, change, who_of(change), NULL, slot_new(parent, name));
@@ -278,16 +367,31 @@ void ghost_diff_note(struct ghost_diff *diff, const struct ghost_change *change)
     }
 }
 
+void ghost_diff_note(struct ghost_diff *diff, const struct ghost_change *change)
+{
+    begin_note(diff, number_max(diff->newest_zxid, change->zxid));
+    merge_into_records(diff, change);
+}
+
+void ghost_diff_note_dated(struct ghost_diff *diff, const struct ghost_change *change)
+{
+    begin_note(diff, change->zxid);
+    merge_into_records(diff, change);
+}
+
 /* --- what the kernel has been told already --- */
 
 static void lose_place(struct ghost_diff *diff, struct record *record)
 {
     record->was = record->at->parent;
+    diff->has_lost_directory |= record->kind == KIND_DIRECTORY;
     set_places(diff, record, NULL, record->to);
-    if (record->to)
-        return;
     clear_stack(diff);
-    record_drop(diff, record);
+    if (!record->to) {
+        record_drop(diff, record);
+        return;
+    }
+    agenda_remove(diff->agenda, &record->source_item);
 }
 
 static void release_spent(struct ghost_diff *diff)
@@ -338,7 +442,7 @@ static bool told_place(struct ghost_diff *diff, uint64_t id, struct slot *to, st
                                       .to_parent = to->parent};
     }
     set_places(diff, record, to || !leaving(record) ? to : record->at, to);
-    record_settle(diff, record);
+    record_renew(diff, record);
     return moved;
 }
 
@@ -352,6 +456,7 @@ static void tell_again(struct ghost_diff *diff, const struct ghost_change *chang
     if (!record)
         record = record_add(diff, change, who);
     set_places(diff, record, NULL, slot_new(parent, name));
+    record_renew(diff, record);
 }
 
 static size_t overtake_move(struct ghost_diff *diff, const struct ghost_change *change, struct ghost_change late[2])
@@ -375,7 +480,7 @@ size_t ghost_diff_overtake(struct ghost_diff *diff, const struct ghost_change *c
     release_spent(diff);
     if (!ghost_diff_count(diff))
         return 0;
-    clear_stack(diff);
+    begin_note(diff, diff->newest_zxid);
     take_name(diff, change, change->parent, change->name);
     if (change->kind == GHOST_RENAME || change->kind == GHOST_EXCHANGE)
         return overtake_move(diff, change, late);
@@ -408,21 +513,58 @@ static struct record *child_leaving(struct ghost_diff *diff, const struct record
 static struct record *holder(struct ghost_diff *diff, const struct record *record)
 {
     struct record *other = NULL;
-    if (record->to && record->to != record->at)
+    if (arriving(record))
         HASH_FIND(by_slot, diff->slots, record->to, slot_size(record->to), other);
     return other == record ? NULL : other;
+}
+
+/* Returns whether one rename can announce the arrival of `record`, and the deletion of its slot's holder. The kernel
+ * ignores a rename between two names of one file. */
+static bool replaces(const struct record *record, const struct record *old)
+{
+    return !old->to && !record->was && record->kind != KIND_DIRECTORY && old->kind != KIND_DIRECTORY &&
+           record->znode != old->znode;
+}
+
+/* Returns the record that replaces this one, or NULL. */
+static struct record *successor(struct ghost_diff *diff, const struct record *record)
+{
+    struct record *other = NULL;
+    if (!record->to)
+        HASH_FIND(by_target, diff->targets, record->at, slot_size(record->at), other);
+    return other && replaces(other, record) ? other : NULL;
+}
+
+/* Returns whether the kernel may believe that a directory's target lies below that directory. *older gets a record on
+ * that way whose change precedes this turn. Moves through this mount can make the kernel's belief circular. */
+static bool may_enclose_target(struct ghost_diff *diff, const struct record *record, struct record **older)
+{
+    uint64_t id = record->to->parent;
+    for (unsigned depth = 0; id && id != record->id && depth < LIMIT_DEPTH; depth++) {
+        struct record *up = record_find(diff, id);
+        if (up && arriving(up) && agenda_is_older(up->item, diff->turn))
+            *older = up;
+        if (up && !up->at)
+            return true;
+        id = up ? up->at->parent : diff->parent_of(diff->arg, id);
+    }
+    return id != 0 || diff->has_lost_directory;
 }
 
 /* Returns the record of the target directory, or of an ancestor, that is not in its place yet. The target must exist,
  * and must not lie below the directory that moves into it. */
 static struct record *above(struct ghost_diff *diff, const struct record *record)
 {
-    uint64_t id = record->to->parent;
-    while (id) {
+    struct record *older = NULL;
+    const bool moves_directory = record->kind == KIND_DIRECTORY && (record->at || record->was || record->returns);
+    const bool needs_ancestors = moves_directory && may_enclose_target(diff, record, &older);
+    if (older)
+        return older;
+    for (uint64_t id = record->to->parent; id;) {
         struct record *up = record_find(diff, id);
-        if (up && up->to && up->to != up->at)
+        if (up && arriving(up) && (needs_ancestors || !up->at))
             return up;
-        if (record->kind != KIND_DIRECTORY)
+        if (!needs_ancestors)
             return NULL;
         id = up && up->to ? up->to->parent : diff->parent_of(diff->arg, id);
     }
@@ -444,7 +586,7 @@ static struct record *needed(struct ghost_diff *diff, const struct record *recor
         return other;
     *why = NEED_SLOT;
     other = holder(diff, record);
-    return other && !other->yields ? other : NULL;
+    return other && !other->yields && !replaces(record, other) ? other : NULL;
 }
 
 /* Searches the cycle, from the top of the stack down to `closing`, for a record that must leave its place before
@@ -481,43 +623,63 @@ static void record_queue(struct ghost_diff *diff, struct record *record, enum ne
     diff->stack = record;
 }
 
-/* Returns the first record in a directory with room, or NULL. Skipped records move to the end. */
-static struct record *pick(struct ghost_diff *diff, bool (*room)(void *arg, uint64_t directory), void *arg)
+/* Puts the item's record on the empty stack, unless the record must wait. A deletion waits behind the file that takes
+ * the name, and a move waits until it is first in both directories. */
+static void begin_turn(struct ghost_diff *diff, struct agenda_item *item)
 {
-    for (int i = 0; diff->list && i < GHOST_DIFF_LOOK; i++) {
-        struct record *record = diff->list;
-        const struct slot *slot = record->to ? record->to : record->at;
-        if (room(arg, slot->parent ? slot->parent : record->id))
-            return record;
-        DL_DELETE(diff->list, record);
-        DL_APPEND(diff->list, record);
+    struct record *record = agenda_owner(item), *other = successor(diff, record);
+    struct agenda_item *twin = item == record->source_item ? record->item : record->source_item;
+    if (other) {
+        agenda_remove(diff->agenda, &record->item);
+        record->item = agenda_add_behind(other->item, record);
+    } else if (twin && !agenda_is_first(twin)) {
+        agenda_wait(item, twin);
+    } else {
+        diff->turn = item;
+        record_queue(diff, record, NEED_SLOT);
     }
-    return NULL;
 }
 
 /* --- giving out --- */
 
-static enum ghost_kind kind_of(const struct record *record)
+static enum ghost_kind kind_of(const struct record *record, const struct record *replaced)
 {
     if (record->touch)
         return GHOST_TOUCH;
     if (record->at == record->to)
-        return record->data ? GHOST_DATA : GHOST_ATTR;
+        return record->content.data ? GHOST_DATA : GHOST_ATTR;
     if (!record->to)
         return GHOST_DELETE;
-    return record->at ? GHOST_RENAME : GHOST_CREATE;
+    const bool moves_in = record->renamed && !record->was && record->kind != KIND_DIRECTORY;
+    return record->at || replaced || moves_in ? GHOST_RENAME : GHOST_CREATE;
 }
 
 /* Removes from the record the part that has been given out. */
 static void subtract(struct ghost_diff *diff, struct record *record, enum ghost_kind kind)
 {
-    struct slot *to = record->to;
+    struct content *content = &record->content;
     if (kind == GHOST_ATTR)
-        record->attr = false;
-    if (kind == GHOST_DATA || kind == GHOST_CREATE || kind == GHOST_TOUCH)
-        record->data = record->closed = false;
-    set_places(diff, record, to, to);
-    record_settle(diff, record);
+        *content = (struct content){0};
+    else if (kind != GHOST_RENAME)
+        *content = (struct content){.attr = content->attr};
+    else if (!record->at && record->kind == KIND_FILE && !hard_link(record))
+        content->data = true; /* Some watchers wait only for the close that ends a new file. */
+    set_places(diff, record, record->to, record->to);
+    record->was = 0;
+    record->renamed = record->returns = false;
+    agenda_remove(diff->agenda, &record->source_item);
+    agenda_wake(diff->agenda, record->item);
+    if (record->to && is_changed(content))
+        return;
+    if (!record->later_item) {
+        record_drop(diff, record);
+        return;
+    }
+    agenda_remove(diff->agenda, &record->item);
+    record->item = record->later_item;
+    record->content = record->later_content;
+    record->later_item = NULL;
+    record->later_content = (struct content){0};
 }
 
 /* Takes the old place from each record that yielded, if this change fills or removes that place. */
@@ -537,57 +699,89 @@ static void take_places(struct ghost_diff *diff, const struct record *record)
 static void give(struct ghost_diff *diff, struct record *record, struct ghost_change *change)
 {
     const struct slot *from = record->at ? record->at : record->to, *to = record->to ? record->to : record->at;
+    const struct record *old = holder(diff, record), *replaced = old && replaces(record, old) ? old : NULL;
     diff->spent[0] = slot_new(from->parent, from->name);
     diff->spent[1] = slot_new(to->parent, to->name);
-    *change = (struct ghost_change){.kind = kind_of(record),
+    *change = (struct ghost_change){.kind = kind_of(record, replaced),
                                     .node_kind = record->kind,
                                     .id = record->znode,
                                     .name_id = hard_link(record),
                                     .parent = from->parent,
                                     .name = diff->spent[0]->name,
-                                    .data = record->data,
-                                    .stays_open = !record->closed && !record->touch};
-    if (change->kind == GHOST_CREATE)
+                                    .linked = replaced ? replaced->linked : record->linked,
+                                    .nameless = !from->parent && record->kind != KIND_DIRECTORY && !record->touch,
+                                    .data = record->content.data,
+                                    .stays_open = !record->content.closed && !record->touch};
+    change->reopened = record->content.reopened && (change->kind == GHOST_DATA || change->kind == GHOST_CREATE);
+    if (change->kind == GHOST_CREATE) {
         change->to_parent = record->was;
+        change->returns = record->returns;
+    }
     if (change->kind == GHOST_RENAME) {
         change->to_parent = to->parent;
         change->to_name = diff->spent[1]->name;
+    }
+    if (change->kind == GHOST_RENAME && !record->at) {
+        change->parent = 0;
+        change->name = "";
+    }
+    if (replaced) {
+        change->other = replaced->znode;
+        change->other_name_id = hard_link(replaced);
+        change->other_kind = replaced->kind;
     }
     take_places(diff, record);
     subtract(diff, record, change->kind);
 }
 
-bool ghost_diff_next(struct ghost_diff *diff, bool (*room)(void *arg, uint64_t directory), void *arg,
-                     struct ghost_change *change)
+/* Gives the top of the stack out. The entries of one removed directory must not take the turns of all directories. */
+static void give_top(struct ghost_diff *diff, struct ghost_change *change)
+{
+    struct record *top = diff->stack;
+    diff->stack = top->below;
+    top->on_stack = false;
+    if (top->need == NEED_CHILD)
+        clear_stack(diff);
+    give(diff, top, change);
+}
+
+bool ghost_diff_next(struct ghost_diff *diff, agenda_room room, void *arg, struct ghost_change *change)
 {
     release_spent(diff);
     for (;;) {
-        enum need why = NEED_SLOT;
-        if (!diff->stack) {
-            struct record *first = pick(diff, room, arg);
-            if (!first)
+        while (!diff->stack) {
+            struct agenda_item *item = agenda_next(diff->agenda, room, arg);
+            if (!item)
                 return false;
-            record_queue(diff, first, NEED_SLOT);
+            begin_turn(diff, item);
         }
-        struct record *top = diff->stack, *other = needed(diff, top, &why);
+        enum need why = NEED_SLOT;
+        struct record *other = needed(diff, diff->stack, &why);
         if (!other) {
-            diff->stack = top->below;
-            top->on_stack = false;
-            give(diff, top, change);
+            give_top(diff, change);
             return true;
         }
-        if (other->on_stack)
+        if (other->on_stack) {
             break_circle(diff, other, why);
-        else
+        } else if (agenda_is_older(other->item, diff->turn)) {
+            agenda_wait(diff->turn, other->item);
+            clear_stack(diff);
+        } else {
             record_queue(diff, other, why);
+        }
     }
+}
+
+void ghost_diff_note_room(struct ghost_diff *diff, uint64_t directory)
+{
+    agenda_note_room(diff->agenda, directory);
 }
 
 void ghost_diff_free(struct ghost_diff *diff)
 {
     release_spent(diff);
-    struct record *record, *next;
-    DL_FOREACH_SAFE(diff->list, record, next)
-    record_drop(diff, record);
+    while (diff->ids)
+        record_drop(diff, diff->ids);
+    agenda_free(diff->agenda);
     free(diff);
 }
