@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -272,6 +273,14 @@ _Noreturn static void become(const struct runner *runner, char *const *command, 
     _exit(err == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUNNABLE);
 }
 
+int fail_to_execute(const char *program, int error)
+{
+    const bool is_line = error == ENOENT && strchr(program, ' ') != NULL;
+    fail("%s: %s%s", program, strerror(error),
+         is_line ? "; give the program and its arguments as separate words, or put sh -c before them" : "");
+    return error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUNNABLE;
+}
+
 int runner_start(struct runner *runner, char *const *command)
 {
     int ends[2], err = 0;
@@ -288,10 +297,7 @@ int runner_start(struct runner *runner, char *const *command)
     if (child > 0 && read(ends[0], &err, sizeof err) <= 0)
         runner->child = child;
     close(ends[0]);
-    if (runner->child != 0)
-        return EXIT_DONE;
-    fail("%s: %s", command[0], strerror(err));
-    return err == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUNNABLE;
+    return runner->child != 0 ? EXIT_DONE : fail_to_execute(command[0], err);
 }
 
 void runner_stop(struct runner *runner)
@@ -340,6 +346,39 @@ bool runner_is_draining(struct runner *runner)
     }
     free(found.list);
     return drains;
+}
+
+/* The links are compared as text, because stat(2) could wait for a mount. */
+static bool has_open(const char *directory, const char *file)
+{
+    char pattern[64];
+    glob_t links = {0};
+    bool is_found = false;
+    snprintf(pattern, sizeof pattern, "%s/fd/*", directory);
+    glob(pattern, GLOB_NOSORT, NULL, &links);
+    for (size_t i = 0; i < links.gl_pathc && !is_found; i++) {
+        char target[PATH_MAX] = "";
+        is_found = readlink(links.gl_pathv[i], target, sizeof target - 1) > 0 && strcmp(target, file) == 0;
+    }
+    globfree(&links);
+    return is_found;
+}
+
+pid_t runner_find_heir(int fd)
+{
+    struct descendants found = {0};
+    char path[32], file[PATH_MAX] = "";
+    pid_t heir = 0;
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    if (readlink(path, file, sizeof file - 1) > 0)
+        add_children(&found, "/proc/self");
+    for (size_t i = 0; i < found.count && heir == 0; i++) {
+        snprintf(path, sizeof path, "/proc/%d", found.list[i]);
+        heir = has_open(path, file) ? found.list[i] : 0;
+        add_children(&found, path);
+    }
+    free(found.list);
+    return heir;
 }
 
 int runner_finish(struct runner *runner)

@@ -75,6 +75,8 @@ enum runner_event {
 /* Waits for the next event. `until_ms` is a deadline on clock_boot_ms, or NO_LIMIT_MS. */
 enum runner_event runner_wait(struct runner *runner, uint64_t until_ms);
 
+/* Prints why execvp has failed with this errno, and returns EXIT_NOT_RUNNABLE or EXIT_NOT_FOUND. */
+int fail_to_execute(const char *program, int error);
 /* Starts the command. Returns EXIT_DONE, or prints a message and returns EXIT_NOT_RUNNABLE or EXIT_NOT_FOUND. */
 int runner_start(struct runner *runner, char *const *command);
 /* Terminates the command and all its descendants: SIGTERM first, and SIGKILL after kill_after_ms. */
@@ -86,6 +88,8 @@ void runner_kill(struct runner *runner);
 bool runner_has_orphans(struct runner *runner);
 /* Returns whether one of them reads a pipe of the job, as the gzip of `>(gzip >FILE)` does. */
 bool runner_is_draining(struct runner *runner);
+/* Returns a descendant that has the same file open as this process has at `fd`, or 0. The number is that of /proc. */
+pid_t runner_find_heir(int fd);
 /* Waits for the command to end, and returns its exit code. */
 int runner_finish(struct runner *runner);
 

@@ -76,7 +76,7 @@ static bool run_template(struct renderer *renderer)
                               .is_outdated = is_run_outdated,
                               .clean_up = discard_result,
                               .arg = renderer};
-    const bool has_succeeded = hook_run(&hook);
+    const bool has_succeeded = hook_run(&hook) == EXIT_DONE;
     close(input);
     return has_succeeded;
 }
@@ -163,6 +163,26 @@ static bool take_render_options(char ***words, struct renderer *renderer)
     return is_right;
 }
 
+static bool uses_argument(const char *shell_command)
+{
+    for (const char *at = shell_command; (at = strchr(at, '$')) != NULL;) {
+        at += at[1] == '{' ? 2 : 1;
+        if (*at == '1' || *at == '@' || *at == '*')
+            return true;
+    }
+    return false;
+}
+
+/* Each draft would count as a change of the directory, so no result would ever be installed. */
+static int require_outside(const char *file, const char *directory)
+{
+    const struct pathname inner = pathname_resolve(file),
+                          outer = pathname_format("%s/", pathname_resolve(directory).text);
+    if (bytes_begin_with(bytes_of_text(inner.text), outer.text))
+        return fail("%s lies in %s, which it is made from; choose a FILE outside that directory", file, directory);
+    return EXIT_DONE;
+}
+
 int recipe_config_render(char **words)
 {
     struct renderer renderer = {.settle_ms = DEFAULT_SETTLE_MS, .file.layout = LAYOUT_RENDER};
@@ -181,7 +201,11 @@ int recipe_config_render(char **words)
     char *const reload[] = {_PATH_BSHELL, "-c", (char *)renderer.reload, NULL};
     renderer.file.reload = renderer.reload != NULL ? reload : NULL;
     renderer.command = words;
-    if (require_existing(renderer.directory) != EXIT_DONE || !generated_open(&renderer.file, file))
+    if (require_existing(renderer.directory) != EXIT_DONE || require_outside(file, renderer.directory) != EXIT_DONE ||
+        !generated_open(&renderer.file, file))
         return EXIT_FAILED;
+    if (renderer.file.check != NULL && !uses_argument(renderer.file.check))
+        fail("warning: the check does not get the new file, and cannot refuse it; add \"$1\" to the check: %s",
+             renderer.file.check);
     return keep_rendering(&renderer);
 }

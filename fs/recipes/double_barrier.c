@@ -31,6 +31,24 @@ static int count_places(const char *directory, struct attendance *attendance)
     return error;
 }
 
+static bool is_stray_name(const char *name)
+{
+    const char *number = strrchr(name, '-');
+    const bool is_place = number != NULL && strspn(number + 1, "0123456789") == PLACE_DIGITS;
+    return is_visible_name(name) && !is_place && strcmp(name, "ready") != 0;
+}
+
+/* Such a name would start the jobs too early, and keep the round from ending. */
+static void warn_of_stray_name(const char *directory)
+{
+    struct name_set names = {0};
+    name_set_list(&names, directory, is_stray_name);
+    if (names.count > 0)
+        fail("warning: %s/%s counts as a participant that never ends; give the barrier a directory of its own",
+             directory, name_set_at(&names, 0));
+    name_set_clear(&names);
+}
+
 static int end_round_if_empty(const struct double_barrier *barrier)
 {
     const char *directory = barrier->follow.directory;
@@ -93,6 +111,7 @@ int recipe_double_barrier(char **words)
     barrier.follow.directory = directory;
     barrier.ready = pathname_join(directory, "ready");
     int error = mounted_sync(directory);
+    warn_of_stray_name(directory);
     if (error == 0)
         error = end_round_if_empty(&barrier); /* All participants of an earlier round may have been killed. */
     if (error == 0)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fs/client/text/token.h"
 #include "fs/recipes/base/name_set.h"
 #include "fs/recipes/base/place.h"
 #include "fs/recipes/base/quote.h"
@@ -29,21 +30,12 @@ static void print_surplus(const char *sign, const struct name_set *names, const 
             print_group_member(sign, name_set_at(names, i));
 }
 
-/* The creator's host first reports a name with its tokens, and then a rename. */
-static bool has_name_token(const char *name)
-{
-    static const char *const tokens[] = {"{owner=", "{ephemeral}", "{ttl=", "{seq}", "{container}"};
-    for (size_t i = 0; i < sizeof tokens / sizeof *tokens; i++)
-        if (strstr(name, tokens[i]) != NULL)
-            return true;
-    return false;
-}
-
-/* Only the events show a member that comes and goes between two listings. */
+/* Only the events show a member that comes and goes between two listings. The creator's host first reports a
+ * name with its tokens, and then a rename. */
 static void print_group_event(void *arg, uint32_t mask, const char *name)
 {
     struct group_watch *watch = arg;
-    if (!is_visible_name(name) || has_name_token(name))
+    if (!is_visible_name(name) || token_is_in(bytes_of_text(name)))
         return;
     if ((mask & (IN_CREATE | IN_MOVED_TO)) && name_set_add(&watch->printed, name))
         print_group_member("+ ", name);
@@ -111,7 +103,7 @@ int recipe_group_membership(char **words)
         return join_group(directory, words);
     if (!take_end(&words))
         return WRONG_ARGUMENTS;
-    if (require_directory(directory) != EXIT_DONE)
+    if (require_source(directory) != EXIT_DONE)
         return EXIT_FAILED;
     return word_is(action, "list") ? list_group(directory) : watch_group(directory);
 }

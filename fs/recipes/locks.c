@@ -11,9 +11,7 @@
 /* Takes "[-o] DIRECTORY". */
 static bool take_lock_directory(char ***words, struct line *line, struct job *job)
 {
-    job->guard.leaves_orphans = word_is(**words, "-o");
-    if (job->guard.leaves_orphans)
-        ++*words;
+    job->guard.leaves_orphans = take_optional(words, "-o");
     return take_path(words, "DIRECTORY", &line->directory);
 }
 

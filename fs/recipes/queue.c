@@ -33,7 +33,8 @@ static int use_queue(char **words, bool (*take_prefix)(char ***words, struct pat
     if (works ? !take_command(&words) : !take_prefix(&words, &prefix) || !take_end(&words))
         return WRONG_ARGUMENTS;
     const struct queue_paths queue = {top, pathname_join(top, "items"), pathname_join(top, "claims")};
-    if (require_mount(top) != EXIT_DONE || require_directory(queue.items.text) != EXIT_DONE ||
+    if (require_mount(top) != EXIT_DONE ||
+        (works ? require_source : require_directory)(queue.items.text) != EXIT_DONE ||
         require_directory(queue.claims.text) != EXIT_DONE)
         return EXIT_FAILED;
     return works ? queue_work(&queue, words) : queue_put(&queue, prefix.text);

@@ -21,6 +21,7 @@ struct queue_worker {
     struct follow follow;
     struct schedule schedule;
     struct claimant claimant;
+    bool has_reported_stray;
 };
 
 enum work_step { WORK_GOES_ON, WORK_WAITS, WORK_FAILED };
@@ -132,6 +133,16 @@ static enum work_step process_item(struct queue_worker *worker, const char *name
     return WORK_GOES_ON;
 }
 
+static bool is_file_item(struct queue_worker *worker, const char *item, const struct stat *status)
+{
+    if (S_ISREG(status->st_mode))
+        return true;
+    if (!worker->has_reported_stray)
+        fail("warning: %s is left in the queue, because it is not a regular file; add items with put", item);
+    worker->has_reported_stray = true;
+    return false;
+}
+
 static enum work_step try_first_candidate(struct queue_worker *worker)
 {
     const char *next = schedule_next(&worker->schedule, clock_boot_ms());
@@ -142,7 +153,7 @@ static enum work_step try_first_candidate(struct queue_worker *worker)
     const struct pathname claim = pathname_join(worker->queue->claims.text, name.text);
     struct stat status;
     schedule_skip(&worker->schedule, name.text);
-    if (stat(item.text, &status) != 0 || !S_ISREG(status.st_mode) || is_paused_item(worker, name.text))
+    if (stat(item.text, &status) != 0 || !is_file_item(worker, item.text, &status) || is_paused_item(worker, name.text))
         return WORK_GOES_ON;
     if (watcher_sees_writer(&worker->follow.watcher, name.text, status.st_size == 0)) {
         schedule_add(&worker->schedule, name.text);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "fs/job/message.h"
 #include "fs/recipes/base/arguments.h"
 #include "proto/base/memory.h"
 #include "proto/os/draft_file.h"
@@ -30,6 +31,16 @@ char *registry_address(const struct file_data *content)
     while (len > 0 && address[len - 1] == '\n')
         address[--len] = '\0';
     return address;
+}
+
+void registry_warn_of_directory(const struct scan *scan)
+{
+    static bool has_warned;
+    for (const struct scan_entry *entry = scan->entries; entry != NULL && !has_warned; entry = entry->hh.next) {
+        has_warned = entry->parent != NULL && S_ISDIR(entry->state.status.st_mode);
+        if (has_warned)
+            fail("warning: %s is left out, because it is a directory; name the registry of one service", entry->path);
+    }
 }
 
 bool take_address(char ***words, const char **address)

@@ -2,7 +2,7 @@
 #ifndef PACT_RECIPES_REGISTRY_H
 #define PACT_RECIPES_REGISTRY_H
 
-#include "fs/recipes/base/files.h"
+#include "fs/recipes/follow/scan.h"
 
 /* Creates an entry through `path`, which has the entry's lifetime as a token. Returns 0 or an errno. */
 int registry_create_entry(const char *path, const char *entry, const char *address);
@@ -10,5 +10,7 @@ int registry_create_entry(const char *path, const char *entry, const char *addre
 char *registry_address(const struct file_data *content);
 /* Works like the functions of arguments.h. An address may be empty. */
 bool take_address(char ***words, const char **address);
+/* Warns of a directory among the entries, once in the life of the process. */
+void registry_warn_of_directory(const struct scan *scan);
 
 #endif

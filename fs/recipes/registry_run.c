@@ -20,6 +20,8 @@
 #include "proto/os/clock.h"
 
 enum { DEFAULT_INTERVAL_MS = 5000, SUPERVISOR_PAUSE_MS = 1000 };
+/* An owner exits with this code if the last message has said that the service is not listed. */
+enum { EXIT_REPORTED_ABSENT = 3 };
 
 enum entry_state { ENTRY_UNHEALTHY, ENTRY_WANTED, ENTRY_LISTED, ENTRY_ENDED };
 
@@ -31,6 +33,7 @@ struct registration {
     enum entry_state state;
     ino_t inode; /* The own entry, while it is listed. */
     int refusal; /* The errno of the last attempt to create the entry. */
+    bool is_reported_absent;
 };
 
 /* --- in the owner --- */
@@ -63,12 +66,17 @@ static void try_to_register(struct registration *own)
     if (error != 0 && error != own->refusal)
         fail("%s: %s; trying again", entry, strerror(error));
     own->refusal = error;
+    own->is_reported_absent |= error != 0;
     if (error == EEXIST || error == EACCES || error == EROFS)
         return;
     /* After any other error, this process may be fenced, or own an entry without content. */
     own->state = error == 0 && stat(entry, &status) == 0 ? ENTRY_LISTED : ENTRY_ENDED;
-    if (own->state == ENTRY_LISTED)
-        own->inode = status.st_ino;
+    if (own->state != ENTRY_LISTED)
+        return;
+    own->inode = status.st_ino;
+    if (own->is_reported_absent)
+        fail("%s is listed now", own->name);
+    own->is_reported_absent = false;
 }
 
 static int look_at_own_entry(void *arg)
@@ -87,11 +95,29 @@ static int look_at_own_entry(void *arg)
     return 0;
 }
 
+static void report_failed_check(struct registration *own, int status)
+{
+    if (own->is_reported_absent && own->refusal == 0)
+        return;
+    own->is_reported_absent = true;
+    own->refusal = 0;
+    if (status == HOOK_STOPPED)
+        fail("%s is not listed, because the check has taken more than %g seconds; a slow check needs a longer "
+             "--interval",
+             own->name, (double)own->interval_ms / 1000);
+    else
+        fail("%s is not listed until the check succeeds; it has failed with status %d: %s", own->name, status,
+             own->check);
+}
+
 static void check_service(struct registration *own)
 {
     char *const command[] = {_PATH_BSHELL, "-c", (char *)own->check, NULL};
-    const bool is_healthy = hook_run(
+    const int status = hook_run(
         &(struct hook){.command = command, .timeout_ms = own->interval_ms, .clean_up = withdraw_entry, .arg = own});
+    const bool is_healthy = status == EXIT_DONE;
+    if (!is_healthy)
+        report_failed_check(own, status);
     if (own->state == ENTRY_LISTED)
         own->state = is_healthy ? ENTRY_LISTED : ENTRY_ENDED;
     else
@@ -118,13 +144,13 @@ static void own_entry(struct registration *own)
 
 /* --- in the supervisor --- */
 
-static void start_owner(struct registration *own)
+static pid_t start_owner(struct registration *own)
 {
     const pid_t supervisor = getpid(), owner = fork();
     if (owner < 0)
         fail_on(own->entry.text, errno);
     if (owner != 0)
-        return;
+        return owner;
     setsid();
     signalled_registration = own;
     sigaction(SIGTERM, &(struct sigaction){.sa_handler = withdraw_and_exit}, NULL);
@@ -132,7 +158,7 @@ static void start_owner(struct registration *own)
     if (getppid() == supervisor)
         own_entry(own);
     withdraw_entry(own);
-    _exit(EXIT_DONE);
+    _exit(own->is_reported_absent ? EXIT_REPORTED_ABSENT : EXIT_DONE);
 }
 
 /* `systemctl kill` sends these to all processes of a service. The owner and its checks inherit the setting. */
@@ -144,11 +170,11 @@ static void ignore_reload_signals(void)
 }
 
 /* The helpers must not keep the service's pipes, sockets or locks open, nor get the signals of its terminal. */
-static void detach_from_service(void)
+static void detach_from_service(int input)
 {
     sigset_t none;
     const int null = open_null();
-    dup2(null, STDIN_FILENO);
+    dup2(input, STDIN_FILENO);
     dup2(null, STDOUT_FILENO);
     closefrom(STDERR_FILENO + 1);
     setsid();
@@ -156,16 +182,32 @@ static void detach_from_service(void)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-_Noreturn static void supervise_owners(struct registration *own, pid_t service)
+/* The standard input is a pipe that all processes of the service inherit, so it stays open if a daemon remains. */
+static void warn_of_daemon(const struct registration *own)
 {
-    detach_from_service();
+    if (poll(&(struct pollfd){.fd = STDIN_FILENO}, 1, SUPERVISOR_PAUSE_MS) == 0)
+        fail("warning: %s is not listed any more, because its command has ended and left a process behind; a service "
+             "must stay in the foreground",
+             own->name);
+}
+
+_Noreturn static void supervise_owners(struct registration *own, pid_t service, int survivors)
+{
+    pid_t owner = -1;
+    detach_from_service(survivors);
     /* If a filter refuses the pidfd, the end of the service is noticed after the pause. */
     struct pollfd end = {.fd = (int)syscall(SYS_pidfd_open, service, 0), .events = POLLIN};
     while (getppid() == service && end.revents == 0) {
-        if (waitpid(-1, NULL, WNOHANG) != 0)
-            start_owner(own);
+        int status = 0;
+        if (waitpid(-1, &status, WNOHANG) != 0) {
+            own->is_reported_absent = WIFEXITED(status) && WEXITSTATUS(status) == EXIT_REPORTED_ABSENT;
+            owner = start_owner(own);
+        }
         poll(&end, 1, SUPERVISOR_PAUSE_MS);
     }
+    if (owner > 0)
+        kill(owner, SIGTERM);
+    warn_of_daemon(own);
     _exit(EXIT_DONE);
 }
 
@@ -174,21 +216,21 @@ _Noreturn static void supervise_owners(struct registration *own, pid_t service)
 static int become_service(struct registration *own, char **command)
 {
     const pid_t service = getpid();
-    int started[2];
-    const pid_t supervisor = pipe2(started, O_CLOEXEC) == 0 ? fork() : -1;
+    int started[2], survivors[2];
+    const pid_t supervisor = pipe2(started, O_CLOEXEC) == 0 && pipe2(survivors, O_CLOEXEC) == 0 ? fork() : -1;
     if (supervisor < 0)
         return fail_on(command[0], errno);
     if (supervisor == 0) {
         ignore_reload_signals();
         close(started[1]);
         (void)!read(started[0], &(char){0}, 1); /* A command that cannot be executed is never listed. */
-        supervise_owners(own, service);
+        supervise_owners(own, service, survivors[0]);
     }
+    fcntl(survivors[1], F_DUPFD, FIRST_INHERITED_FD);
     execvp(command[0], command);
     const int error = errno;
     kill(supervisor, SIGKILL);
-    fail_on(command[0], error);
-    return error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUNNABLE;
+    return fail_to_execute(command[0], error);
 }
 
 static bool take_run_options(char ***words, struct registration *own)

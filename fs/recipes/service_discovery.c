@@ -3,6 +3,7 @@
 #include "fs/recipes/follow/observer.h"
 #include "fs/recipes/local/generated.h"
 #include "fs/recipes/recipes.h"
+#include "fs/recipes/registry.h"
 #include "fs/recipes/upstream.h"
 #include "proto/os/clock.h"
 
@@ -25,6 +26,7 @@ static int follow_registry(const char *registry, struct generated *file)
     observer_init(&observer, registry, registry, SCAN_DIRECTORY);
     for (enum observation seen; (seen = observer_wait(&observer, file->reload_ms)) != OBSERVED_LOSS;) {
         if (seen == OBSERVED_CHANGE) {
+            registry_warn_of_directory(&observer.scan);
             observer.repeat_ms = upstream_update(&upstream, &observer.scan, outage_last_ms(), clock_boot_ms());
             if (!install_upstream(file, &upstream))
                 observer_repeat(&observer);
@@ -42,8 +44,7 @@ int recipe_service_discovery(char **words)
         (*words != NULL && !take_command(&words)))
         return WRONG_ARGUMENTS;
     struct generated file = {.layout = LAYOUT_DISCOVERY, .reload = *words != NULL ? words : NULL};
-    if (require_mount(registry) != EXIT_DONE || !generated_open(&file, path) ||
-        require_directory(registry) != EXIT_DONE)
+    if (require_mount(registry) != EXIT_DONE || !generated_open(&file, path) || require_source(registry) != EXIT_DONE)
         return EXIT_FAILED;
     if (!outage_monitor_start(registry))
         fail("warning: cannot start a thread, so a long outage can empty %s", path);

@@ -39,6 +39,7 @@ static int remove_service(const char *registry, char **words)
 
 static void print_services(const struct scan *scan)
 {
+    registry_warn_of_directory(scan);
     for (const struct scan_entry *entry = scan->entries; entry != NULL; entry = entry->hh.next) {
         if (entry->state.content.at == NULL)
             continue;

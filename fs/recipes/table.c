@@ -15,9 +15,10 @@ const struct recipe recipes[] = {
     {
         .name = "config-reload",
         .run = recipe_config_reload,
-        .summary = "Runs a command after each change of a file.",
-        .arguments = "FILE COMMAND [ARGUMENT...]",
-        .description = "Runs COMMAND now, and again after each finished change of FILE on any host.\n"
+        .summary = "Runs a command after each change of a path.",
+        .arguments = "PATH COMMAND [ARGUMENT...]",
+        .description = "Runs COMMAND now, and again after each finished change of PATH on any host.\n"
+                       "For a directory, that includes all files below it.\n"
                        "A failed COMMAND is repeated after 5 seconds.",
         .example = "/mnt/pact/web/nginx.conf systemctl reload nginx",
     },
@@ -30,7 +31,7 @@ const struct recipe recipes[] = {
         .description = "Keeps the local FILE equal to what COMMAND prints. COMMAND runs in DIRECTORY,\n"
                        "now and after each change below DIRECTORY. Each run gets the standard input.\n"
                        "  --template TEMPLATE  a file that each run gets in place of that input (recommended)\n"
-                       "  --check CHECK        a shell command that must accept the new file, which is $1\n"
+                       "  --check CHECK        a shell command that must accept the new file \"$1\"\n"
                        "  --reload RELOAD      a shell command that runs after FILE has changed\n"
                        "  --settle SECONDS     how long DIRECTORY must be quiet after a change (default 1)",
         .example = "--reload 'systemctl reload nginx' \\\n    /mnt/pact/web site.conf cat nginx.conf",
@@ -39,9 +40,10 @@ const struct recipe recipes[] = {
         .name = "cron-once",
         .run = recipe_cron_once,
         .summary = "Runs a cron job on one of many hosts.",
-        .arguments = "DIRECTORY COMMAND [ARGUMENT...]",
+        .arguments = "[-o] DIRECTORY COMMAND [ARGUMENT...]",
         .description = "Runs COMMAND on one of the hosts that call this recipe in the same minute.\n"
-                       "Two runs never overlap.",
+                       "Two runs never overlap.\n"
+                       "  -o  frees the lock although processes outlive COMMAND, such as a daemon",
         .example = "/mnt/pact/cron/backup backup.sh",
     },
     {

@@ -90,7 +90,10 @@ static int cast_own_vote(const struct ballot *ballot, char **words)
     if (require_mount(ballot->follow.directory) != EXIT_DONE)
         return EXIT_FAILED;
     const struct pathname path = pathname_join(ballot->votes.text, name);
-    return fail_on(path.text, store_file(path.text, O_TRUNC, bytes_of_text(word_is(vote, "yes") ? "yes\n" : "no\n")));
+    const int error = store_file(path.text, O_TRUNC, bytes_of_text(word_is(vote, "yes") ? "yes\n" : "no\n"));
+    if (error == ENOENT)
+        return fail("%s: %s; the coordinator must start before a vote", path.text, strerror(error));
+    return fail_on(path.text, error);
 }
 
 int recipe_two_phase_commit(char **words)

@@ -13,6 +13,13 @@ bool word_is(const char *word, const char *expected)
     return word != NULL && strcmp(word, expected) == 0;
 }
 
+bool take_optional(char ***words, const char *word)
+{
+    const bool is_there = word_is(**words, word);
+    *words += is_there;
+    return is_there;
+}
+
 static bool refuse_word(const char *word, const char *expected)
 {
     usage("expected %s, but found '%s'", expected, word);
@@ -84,8 +91,7 @@ bool take_seconds(char ***words, const char *what, uint64_t *ms)
 bool take_command(char ***words)
 {
     const char *program;
-    if (word_is(**words, "--"))
-        ++*words;
+    take_optional(words, "--");
     char **command = *words;
     return take_path(&command, "COMMAND", &program);
 }

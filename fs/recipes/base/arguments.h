@@ -7,6 +7,8 @@
 #include <stdint.h>
 
 bool word_is(const char *word, const char *expected);
+/* Takes the word from the front of `*words` if it is there, and returns whether it was. */
+bool take_optional(char ***words, const char *word);
 
 /* The following functions take words from the front of `*words`. Each prints a message if it returns false. */
 

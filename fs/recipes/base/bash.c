@@ -49,7 +49,8 @@ static bool lacks_interpreter(const char *path)
 char **bash_wrap(char *const *command)
 {
     struct pathname path;
-    if (locate_command(command[0], &path) && !lacks_interpreter(path.text))
+    /* No builtin or function has a blank in its name, and fail_to_execute has advice for such a word. */
+    if (locate_command(command[0], &path) ? !lacks_interpreter(path.text) : strchr(command[0], ' ') != NULL)
         return NULL;
     const bool is_in_path = locate_command("bash", &path);
     if (!is_in_path && !is_executable_file(BASH_PATH))

@@ -8,6 +8,9 @@
 
 #include "proto/base/bytes.h"
 
+/* Shell scripts use the lower descriptors for their own files. */
+enum { FIRST_INHERITED_FD = 10 };
+
 /* A path that does not fit is cut to a length that the kernel refuses, so it never names another file. */
 struct pathname {
     char text[PATH_MAX + 1];

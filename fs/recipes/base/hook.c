@@ -11,7 +11,7 @@
 #include "proto/base/number.h"
 #include "proto/os/clock.h"
 
-enum { OUTDATED_POLL_MS = 50 };
+enum { OUTDATED_POLL_MS = 50, SLOW_HOOK_S = 10 };
 
 int open_null(void)
 {
@@ -43,22 +43,28 @@ _Noreturn static void end_by_signal(const struct hook *hook, struct runner *runn
     _exit(runner_end(runner, EXIT_FAILED));
 }
 
-static bool await_hook(const struct hook *hook, struct runner *runner)
+static int await_hook(const struct hook *hook, struct runner *runner)
 {
     const uint64_t until_ms = hook->timeout_ms != 0 ? clock_boot_ms() + hook->timeout_ms : NO_LIMIT_MS;
+    uint64_t warning_ms = hook->timeout_ms != 0 ? NO_LIMIT_MS : clock_boot_ms() + SLOW_HOOK_S * UINT64_C(1000);
     while (runner->child != 0) {
+        if (clock_boot_ms() >= warning_ms) {
+            fail("warning: %s has run for %d seconds, and all changes wait for its end; timeout(1) can limit it",
+                 hook->name != NULL ? hook->name : hook->command[0], SLOW_HOOK_S);
+            warning_ms = NO_LIMIT_MS;
+        }
         if (clock_boot_ms() >= until_ms || (hook->is_outdated != NULL && hook->is_outdated(hook->arg))) {
             runner_stop(runner);
-            return false;
+            return HOOK_STOPPED;
         }
         const uint64_t poll_ms = hook->is_outdated != NULL ? clock_boot_ms() + OUTDATED_POLL_MS : NO_LIMIT_MS;
-        if (runner_wait(runner, number_min(until_ms, poll_ms)) == RUNNER_SIGNAL)
+        if (runner_wait(runner, number_min(number_min(until_ms, warning_ms), poll_ms)) == RUNNER_SIGNAL)
             end_by_signal(hook, runner);
     }
-    return runner->status == EXIT_DONE;
+    return runner->status;
 }
 
-bool hook_run(const struct hook *hook)
+int hook_run(const struct hook *hook)
 {
     struct runner runner;
     const int null = open_null();
@@ -73,13 +79,14 @@ bool hook_run(const struct hook *hook)
     if (runner.redirections.input == 0)
         runner.redirections.input = null;
     char **wrapped = bash_wrap(hook->command);
-    const int code = runner_start(&runner, wrapped != NULL ? wrapped : hook->command);
+    int code = runner_start(&runner, wrapped != NULL ? wrapped : hook->command);
     free(wrapped);
-    const bool has_succeeded = code == EXIT_DONE && await_hook(hook, &runner);
+    if (code == EXIT_DONE)
+        code = await_hook(hook, &runner);
     if (runner.told_to_end)
         end_by_signal(hook, &runner);
     close(null);
     runner_end(&runner, EXIT_DONE);
     runner_restore_signals(&runner);
-    return has_succeeded;
+    return code;
 }

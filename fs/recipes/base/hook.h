@@ -6,8 +6,10 @@
 
 struct hook {
     char *const *command;
+    const char *name;                 /* What a warning calls the command. By default it is the first word. */
     struct redirections redirections; /* The input is empty by default. */
-    /* Unless it is 0, the command and its descendants are killed after this time, and when the recipe is ended. */
+    /* Unless it is 0, the command and its descendants are killed after this time, and when the recipe is ended.
+     * Without a limit, a slow command gets a warning. */
     uint64_t timeout_ms;
     /* Half a reload can leave a service stopped. So a reload gets STOP_GRACE_MS to finish, in place of a signal. */
     bool is_reload;
@@ -18,8 +20,10 @@ struct hook {
     void *arg;
 };
 
-/* Returns whether the command has succeeded. A signal that asks for the end ends the command and the recipe. */
-bool hook_run(const struct hook *hook);
+enum { HOOK_STOPPED = -1 }; /* The command has exceeded its time, or was outdated. */
+
+/* Returns the command's exit code, or HOOK_STOPPED. A signal that asks for the end ends the command and the recipe. */
+int hook_run(const struct hook *hook);
 /* Returns a new descriptor without content, also in a container without /dev. Returns -1 on failure. */
 int open_null(void);
 

@@ -67,6 +67,14 @@ int require_directory(const char *path)
     return error != 0 && require_mount(path) != EXIT_DONE ? EXIT_FAILED : fail_on(path, error);
 }
 
+int require_source(const char *path)
+{
+    if (mounted_error(path) == ENOENT && mounted_make_directories(pathname_parent(path).text) == 0 &&
+        mkdir(path, 0777) == 0)
+        fail("warning: %s did not exist, and is created empty; check the path if you expect entries", path);
+    return require_directory(path);
+}
+
 int mounted_make_directories(const char *path)
 {
     const int error = mounted_error(path);

@@ -13,12 +13,14 @@ bool is_below_mount(const char *path);
 /* Returns whether the errno only says that no leader answers now. */
 bool is_outage_errno(int error);
 
-/* These four return an exit code, and print a message on failure. */
+/* These five return an exit code, and print a message on failure. */
 int require_mount(const char *path);
 /* Also needs the directory to exist. */
 int require_existing(const char *directory);
 /* Also creates the directory and its parents. */
 int require_directory(const char *path);
+/* Does the same for a directory that others fill, and warns if it was missing, because the path may be mistyped. */
+int require_source(const char *path);
 int fail_on(const char *path, int error);
 
 /* These three return 0 or an errno. */

@@ -27,7 +27,7 @@ enum observation {
     OBSERVED_LOSS, /* As SIGHT_LOST. The observer is closed. */
 };
 
-/* Borrows the texts. `path` is the directory itself, or a file in that directory. */
+/* Borrows the texts. `path` is the directory itself, or a name in that directory. */
 void observer_init(struct observer *observer, const char *directory, const char *path, enum scan_extent extent);
 /* Returns OBSERVED_NOTHING at `until_ms`. */
 enum observation observer_wait(struct observer *observer, uint64_t until_ms);

@@ -51,7 +51,7 @@ static enum scan_change compare_states(const struct scan_state *old, const struc
     if (old == NULL || !(is_same_commit(old, new) || is_rewritten_unchanged(old, new)))
         return SCAN_CHANGED;
     const struct stat *a = &old->status, *b = &new->status;
-    if (extent != SCAN_FILE && (a->st_mode != b->st_mode || a->st_uid != b->st_uid || a->st_gid != b->st_gid))
+    if (extent != SCAN_COMMITS && (a->st_mode != b->st_mode || a->st_uid != b->st_uid || a->st_gid != b->st_gid))
         return SCAN_CHANGED;
     return is_same_instant(a->st_mtim, b->st_mtim) && is_same_instant(a->st_ctim, b->st_ctim) ? SCAN_SAME
                                                                                               : SCAN_TOUCHED;
@@ -87,7 +87,7 @@ static int read_file_state(const char *path, enum scan_extent extent, const stru
     }
     if (stat(path, &new->status) != 0)
         return errno;
-    if (extent == SCAN_FILE || (uint64_t) new->status.st_size > limit)
+    if (extent == SCAN_COMMITS || (uint64_t) new->status.st_size > limit)
         return 0;
     error = file_data_load(&new->content, path, limit);
     mounted_number(path, "user.pact.version", &new->version);
@@ -161,11 +161,13 @@ static int scan_children(const struct scanner *scanner, const struct scan_entry 
     struct name_set names = {0};
     if (scanner->follow != NULL)
         watcher_add(&scanner->follow->watcher, directory->path, NULL);
-    int error = name_set_list(&names, directory->path, scanner->extent == SCAN_TREE ? NULL : is_visible_name);
+    int error = name_set_list(&names, directory->path, scanner->extent == SCAN_DIRECTORY ? is_visible_name : NULL);
+    if (error == EACCES)
+        scanner->scan->unlisted = directory;
     for (size_t i = 0; i < names.count && error == 0; i++)
         error = scan_path(scanner, pathname_join(directory->path, name_set_at(&names, i)).text, directory);
     name_set_clear(&names);
-    return directory->parent != NULL ? unless_absent(error) : error;
+    return directory->parent != NULL || scanner->extent == SCAN_COMMITS ? unless_absent(error) : error;
 }
 
 int scan_take(struct scan *scan, const struct scan *last, const char *path, enum scan_extent extent,
@@ -174,10 +176,10 @@ int scan_take(struct scan *scan, const struct scan *last, const char *path, enum
     const struct scanner scanner = {scan, last, extent, follow};
     *scan = (struct scan){0};
     int error = scan_path(&scanner, path, NULL);
-    if (error == 0 && scan->entries == NULL && extent != SCAN_FILE)
+    if (error == 0 && scan->entries == NULL && extent != SCAN_COMMITS)
         return ENOENT;
     for (const struct scan_entry *entry = scan->entries; entry != NULL && error == 0; entry = entry->hh.next) {
-        const bool descends = extent == SCAN_TREE || (extent == SCAN_DIRECTORY && entry->parent == NULL);
+        const bool descends = extent != SCAN_DIRECTORY || entry->parent == NULL;
         if (descends && S_ISDIR(entry->state.status.st_mode) && !is_own_ancestor(entry))
             error = scan_children(&scanner, entry);
     }

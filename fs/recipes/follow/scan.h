@@ -10,7 +10,7 @@
 #include "proto/base/hash_table.h"
 
 enum scan_extent {
-    SCAN_FILE,      /* Each commit is a change. */
+    SCAN_COMMITS,   /* A file or a tree, which may be missing. Each commit of a file is a change. */
     SCAN_DIRECTORY, /* The visible files of a directory, with their content. */
     SCAN_TREE,
 };
@@ -34,7 +34,8 @@ struct scan_entry {
 struct scan {
     struct scan_entry *entries; /* The top comes first, and the entries of a directory are sorted. */
     enum scan_change change;
-    bool has_writer; /* A file is still being written. */
+    const struct scan_entry *unlisted; /* A directory that this user may not list, or NULL. */
+    bool has_writer;                   /* A file is still being written. */
 };
 
 /* Fills `scan` and sets the watches, within a look of `follow`. `follow` is NULL for a single scan. Returns 0 or an

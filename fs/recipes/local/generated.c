@@ -132,7 +132,8 @@ static bool check_draft(struct generated *file)
     const int error = mirror_create(file->mirror.text, file->path.text, &shown);
     if (error != 0 || rename(file->draft_path.text, shown.text) != 0)
         return keep_after_error(file, file->mirror.text, error != 0 ? error : errno);
-    if (!hook_run(&(struct hook){.command = command, .clean_up = discard_at_signal, .arg = file})) {
+    const struct hook hook = {.command = command, .name = "the check", .clean_up = discard_at_signal, .arg = file};
+    if (hook_run(&hook) != EXIT_DONE) {
         fail("the check has failed; %s stays", file->path.text);
         return false;
     }
@@ -176,7 +177,8 @@ void generated_reload(struct generated *file)
 {
     if (clock_boot_ms() < file->reload_ms)
         return;
-    if (file->reload == NULL || hook_run(&(struct hook){.command = file->reload, .is_reload = true})) {
+    const struct hook hook = {.command = file->reload, .name = "the reload", .is_reload = true};
+    if (file->reload == NULL || hook_run(&hook) == EXIT_DONE) {
         clear_reload_mark(file);
         file->reload_ms = NO_LIMIT_MS;
         return;

@@ -42,6 +42,7 @@ def worker(name):
 
 ROWS = [
     reader('path', 'config-reload $D/f /bin/cat $D/f'),
+    reader('path', 'config-reload $D/. /bin/cat $D/f'),
     reader('render', 'config-render --settle 0.1 $D $O /bin/cat f'),
     reader('path', 'service-discovery $D $O'),
     reader('path', 'service-registry $D watch'),

@@ -8,7 +8,7 @@ cd "$WORK" || exit 1
 # Each row has the path of the entry, and the arguments.
 rows=('0* queue-lock @' '0* shared-lock @ write' '0* semaphore @ 2' '0* leader-election @' 'me group-membership @ join me'
     '*-* double-barrier @ 1' 'claims/*0 work-queue @ work' 'claims/*0 priority-queue @ work' 'lock cron-once @'
-    'me service-registry @ run me here:80' 'me service-registry @ run --check true --interval 1 me here:80')
+    'lock cron-once -o @' 'me service-registry @ run me here:80' 'me service-registry @ run --check true --interval 1 me here:80')
 is_listed() {
     if [[ $recipe == cron-once ]]; then grep -q holds "$b/$cell/.pact/locks"; else compgen -G "$b/$cell/$entry"; fi
 }
