@@ -8,6 +8,8 @@
 
 #include <stddef.h>
 
+#define DEFAULT_CONFIG_DIR "/etc/pactfs"
+
 /* Reads the file into `list`, as HOST:PORT,… in `cap` bytes. On failure `text` names the file and the reason. Returns
  * ERR_OK; ERR_NO_NODE if the file cannot be opened; ERR_IO; or ERR_INVALID if the list is empty or too long. */
 int server_file_read(const char *path, char *list, size_t cap, char *text, size_t text_len);

@@ -17,6 +17,7 @@
 #include "fs/mount/processes/record.h"
 #include "fs/mount/versions/version_store.h"
 #include "fs/mount/worker/root_mount.h"
+#include "fs/pactfs/covered.h"
 #include "fs/pactfs/ready_file.h"
 #include "fs/pactfs/reload_socket.h"
 #include "fs/pactfs/signals.h"
@@ -52,6 +53,15 @@ static const char *find_mountpoint(const char *given, char path[PATH_MAX], struc
         return NULL;
     }
     return path;
+}
+
+/* Each new worker opens the embedded replica's data again, and would wait for its own mount. */
+static bool refuses_covered_data(const struct options *options)
+{
+    if (!options->directory || !is_covered_by(options->directory, options->mount.mountpoint))
+        return false;
+    stderr_line("pactfs", "embedded:%s: the directory must lie outside the mount", options->directory);
+    return true;
 }
 
 /* --- the background --- */
@@ -135,6 +145,8 @@ static int continue_mount(struct options *options, const struct inheritance *inh
     options->mount.checkpoint = inheritance->fds[FD_CHECKPOINT];
     options->handover_fd = inheritance->fds[FD_HANDOVER];
     options->versions_fd = inheritance->fds[FD_VERSIONS];
+    if (!inheritance->worker && refuses_covered_data(options)) /* An earlier release has allowed such a mount. */
+        return STATUS_USAGE;
     if (!options->foreground)
         log_to_syslog("pactfs");
     if (!map_memory(options))
@@ -150,7 +162,7 @@ static int prepare_mount(struct options *options)
     mount->mountpoint = find_mountpoint(options->mountpoint, options->launch.mountpoint, &mount->covered);
     if (!mount->mountpoint)
         return status_of_failed_start(options);
-    if (mount_would_stack(mount))
+    if (refuses_covered_data(options) || mount_would_stack(mount))
         return STATUS_USAGE;
     if (mount->takeover && geteuid() == 0 && !root_mount_placeholder(mount->mountpoint)) {
         stderr_line("pactfs", "cannot mount a placeholder at %s: %s", mount->mountpoint, strerror(errno));

@@ -3,24 +3,16 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "fs/pactfs/covered.h"
 #include "proto/base/memory.h"
 #include "proto/os/stderr_line.h"
-
-/* The supervisor must never call its own mount. */
-static bool is_in_mount(const char *directory, const char *mountpoint)
-{
-    char inner[PATH_MAX], outer[PATH_MAX];
-    if (!realpath(directory, inner) || !realpath(mountpoint, outer))
-        return false;
-    const size_t len = strlen(outer);
-    return strncmp(inner, outer, len) == 0 && (!inner[len] || inner[len] == '/');
-}
 
 /* Returns NULL, or what is wrong. A mistaken path must not cost a file with data. */
 static const char *clear_path(const struct options *options, const char *directory)
 {
     struct stat found;
-    if (is_in_mount(directory, options->mountpoint))
+    char mountpoint[PATH_MAX];
+    if (realpath(options->mountpoint, mountpoint) && is_covered_by(directory, mountpoint))
         return "the file must be outside the mount";
     if (access(directory, W_OK | X_OK) != 0)
         return strerror(errno);

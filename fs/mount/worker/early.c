@@ -5,6 +5,7 @@
 #include <linux/fuse.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -119,6 +120,12 @@ static bool is_retry(struct early *early, const struct fuse_in_header *in)
     return take_retrying(early, (pid_t)in->pid) && !early_status_is_named(in);
 }
 
+/* The lookup of a replica's name reads files in /etc, which may be symlinks into this mount. */
+static bool is_own_thread(pid_t tid)
+{
+    return tid > 0 && tgkill(getpid(), tid, 0) == 0;
+}
+
 /* Without default_permissions no GETATTR precedes the retry, and a call that we cannot see may not be
  * retried at all. These requests wait where they are. */
 static void await_tree(struct early *early, const struct fuse_in_header *in)
@@ -126,6 +133,8 @@ static void await_tree(struct early *early, const struct fuse_in_header *in)
     const pid_t tid = (pid_t)in->pid;
     if (path_units_is_systemd(tid)) {
         path_units_refused(early->mount, 0);
+        send_error(early, in, ENOENT);
+    } else if (is_own_thread(tid)) {
         send_error(early, in, ENOENT);
     } else if (early->mount->kernel_permissions && inquire_fails_if_stale(tid) == ANSWER_NO) {
         early->retrying[early->retries++ % RETRYING_MAX] = tid;
@@ -187,7 +196,7 @@ static void answer_request(struct early *early, const struct fuse_in_header *in)
 static bool waits_at_once(const struct fuse_in_header *in)
 {
     const pid_t tid = (pid_t)in->pid;
-    if (path_units_is_systemd(tid))
+    if (path_units_is_systemd(tid) || is_own_thread(tid))
         return false;
     return (in->unique & REQUEST_RESENT) || (in->opcode == FUSE_GETATTR && inquire_fails_if_stale(tid) == ANSWER_YES);
 }

@@ -1,7 +1,8 @@
 /* early.h - answers the kernel while a mount with -o bg or -o wait has no tree yet.
  *
  * The kernel knows only the root then. stat, statfs and inotify_add_watch on the root succeed at once, and systemd
- * finds no names (events/path_units.h). Two control files answer (early_status.h). Other calls wait for the tree.
+ * finds no names (events/path_units.h). Neither do the worker's own threads, for which the tree would never come. Two
+ * control files answer (early_status.h). Other calls wait for the tree.
  *
  * A program must not wait in LOOKUP. The kernel holds the root's lock during that request, so systemd's own lookups
  * would queue behind it. The request is therefore answered with ESTALE. The kernel then follows the path again, and

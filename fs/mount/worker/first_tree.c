@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "fs/client/server_file.h"
 #include "fs/client/servers.h"
 #include "fs/mount/base/handover.h"
 #include "fs/mount/base/log.h"
@@ -34,6 +36,14 @@ static uint32_t op_timeout_of(const struct mount_options *options)
     return options->op_timeout_ms ? options->op_timeout_ms : DEFAULT_OP_TIMEOUT_MS;
 }
 
+/* Unlike pactctl, a mount uses no key unless an option names one. */
+static const char *explain_failed_start(const struct mount_options *options, int code)
+{
+    if (code == ERR_BAD_KEY && !options->keys.present && access(DEFAULT_CONFIG_DIR "/mount.key", F_OK) == 0)
+        return "a key is needed: add -o key=" DEFAULT_CONFIG_DIR "/mount.key";
+    return client_ready_text(&options->keys, code);
+}
+
 /* Waits for the tree for at most op_timeout. It waits longer while a big tree is still arriving, and for an embedded
  * replica. */
 static int wait_a_while(struct serving *serving, char *text, size_t text_len)
@@ -43,7 +53,7 @@ static int wait_a_while(struct serving *serving, char *text, size_t text_len)
         wait_ms = EMBEDDED_START_MS;
     int code = client_wait_ready(serving->mount.client, wait_ms);
     if (code != ERR_OK)
-        snprintf(text, text_len, "%s: %s", serving->options->name, client_ready_text(&serving->options->keys, code));
+        snprintf(text, text_len, "%s: %s", serving->options->name, explain_failed_start(serving->options, code));
     return code;
 }
 

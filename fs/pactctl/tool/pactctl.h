@@ -8,13 +8,13 @@
 #include <signal.h>
 
 #include "fs/client/client.h"
+#include "fs/client/server_file.h"
 #include "fs/client/servers.h"
 #include "fs/client/txn/operation.h"
 #include "fs/job/message.h"
 #include "fs/job/runner.h"
 
-#define DEFAULT_SERVERS    "127.0.0.1:7181"
-#define DEFAULT_CONFIG_DIR "/etc/pactfs"
+#define DEFAULT_SERVERS "127.0.0.1:7181"
 
 enum { READY_TIMEOUT_MS = 10000 };
 
@@ -111,6 +111,8 @@ char **command_behind(char **words);
 int check_path(const char *path);
 /* Parses a zxid or a time. Returns an exit code. */
 int parse_moment(const char *text, struct moment *moment);
+/* Parses only a zxid, as pactctl log prints it in text or in JSON. Prints nothing. */
+bool parse_change_zxid(const char *text, uint64_t *zxid);
 enum { TIME_TEXT_BYTES = 40 };
 /* A time since 1970, to the second. */
 void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);
@@ -145,6 +147,8 @@ void print_escaped(const char *text, void (*escape)(const char *text, char *to, 
 void print_path(const char *path, const char *to);
 /* Returns the path as one word of a shell. The caller frees it. */
 char *quote_for_shell(const char *path);
+/* Returns the znode, or NULL with the error in *code. */
+const struct node *find_node(const struct state *state, const char *path, int *code);
 /* Returns the znode, or prints a message and returns NULL. */
 const struct node *find_or_fail(const struct state *state, const char *path);
 

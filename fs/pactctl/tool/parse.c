@@ -34,6 +34,15 @@ int parse_moment(const char *text, struct moment *moment)
                                   text);
 }
 
+/* The zxid before a change must not be 0, which would mean now. */
+bool parse_change_zxid(const char *text, uint64_t *zxid)
+{
+    struct moment moment;
+    const bool is_zxid = moment_parse(text, &moment) == ERR_OK && moment.zxid > 1;
+    *zxid = moment.zxid;
+    return is_zxid;
+}
+
 void time_text(int64_t ns, char text[TIME_TEXT_BYTES])
 {
     time_t seconds = (time_t)(ns / 1000000000);

@@ -61,15 +61,21 @@ void print_path(const char *path, const char *to)
     putchar('\n');
 }
 
+const struct node *find_node(const struct state *state, const char *path, int *code)
+{
+    struct where at = where_of(path);
+    char *room = shorten_where(&at);
+    const struct node *node = state_find(state, at, code);
+    free(room);
+    return node;
+}
+
 const struct node *find_or_fail(const struct state *state, const char *path)
 {
     int code;
     if (check_path(path) != EXIT_DONE)
         return NULL;
-    struct where at = where_of(path);
-    char *room = shorten_where(&at);
-    const struct node *node = state_find(state, at, &code);
-    free(room);
+    const struct node *node = find_node(state, path, &code);
     if (node == NULL)
         fail("%s: %s", path, error_text(code));
     return node;

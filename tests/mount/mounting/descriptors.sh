@@ -60,7 +60,7 @@ few() {
 for number in 16 127; do
     check "pactd, $number files" few $number pactd --id 1 --data "$WORK/few" --ensemble 1=127.0.0.1:0:0
     check "pactfs" few $number pactfs "$SERVERS" "$WORK"
-    check "pactfs, embedded" few $number pactfs "embedded:$WORK/few" "$WORK"
+    check "pactfs, embedded" few $number pactfs "embedded:$WORK-few" "$WORK"
     check "pactctl" few $number pactctl -s "$SERVERS" ls
     check "pactctl status" few $number pactctl -s "$SERVERS" status
 done
