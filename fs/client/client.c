@@ -29,6 +29,7 @@ static struct learner *make_learner(const struct client_options *options, struct
     assert(code == ERR_OK);
     const struct learner_options learner_options = {
         .observer = options->observer || options->asks_only,
+        .ends_with_key = options->ends_with_key,
         .view = options->view != NULL,
         .knows_content = options->content_at_open,
         .session_timeout_ms = options->session_timeout_ms ? options->session_timeout_ms : DEFAULT_SESSION_TIMEOUT_MS,

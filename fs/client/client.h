@@ -84,7 +84,9 @@ struct client_options {
     uint32_t grace_ms;                          /* How long after its timeout the session is held in doubt. */
     /* How long after its start an outage is tolerated (enum client_outage). Up to NO_LEADER_GRACE_MS, none is. */
     uint32_t outage_wait_ms;
-    bool observer;  /* no session: no writes */
+    bool observer; /* no session: no writes */
+    /* The client closes when a replica says that the key has ended, in place of trying that key on other links. */
+    bool ends_with_key;
     bool asks_only; /* nor a tree: client_query alone */
     /* The path of a directory: the tree is a view, which has that directory's names and what is held by
      * client_subscribe. NULL: it is everything. A replica that knows no views gives everything in any case. */

@@ -195,6 +195,10 @@ static void on_refused(struct learner *learner, const struct message_refused *re
         learner_expire(learner, output);
         return;
     }
+    if (refused->code == ERR_BAD_KEY && learner->ends_with_key && learner->session != 0) {
+        learner_finish(learner, output);
+        return;
+    }
     if (gone)
         learner->nonce_ms = 0;
     learner_drop_link(learner, refused->code, passing ? LEARNER_RETRY_MS : LEARNER_REFUSED_MS, output);

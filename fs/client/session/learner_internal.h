@@ -40,7 +40,7 @@ struct sync {
 };
 
 struct learner {
-    bool observer;
+    bool observer, ends_with_key;
     bool knows_content;  /* as in learner_options */
     bool keeps_syncs;    /* as in learner_options */
     bool view;           /* as in learner_options … */
