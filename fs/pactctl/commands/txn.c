@@ -9,6 +9,7 @@
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/explain.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "fs/pactctl/tool/token_warning.h"
 #include "proto/base/memory.h"
 #include "proto/base/text.h"
 
@@ -95,6 +96,7 @@ static void own_creates(struct tool *tool, struct txn *txn)
             op->create.uid = last->uid;
             op->create.gid = last->gid;
             op->create.mode = last->mode;
+            token_warn(op->create.at);
         } else {
             create_as_caller(tool, &op->create);
         }

@@ -6,6 +6,7 @@
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "fs/pactctl/tool/mount_path.h"
+#include "fs/pactctl/tool/token_warning.h"
 
 bool has_lock_reserve(struct tool *tool)
 {
@@ -22,6 +23,7 @@ void create_as_caller(struct tool *tool, struct op_create *create)
     const mode_t mask = umask(0);
     umask(mask);
     mount_path_warn(at);
+    token_warn(at);
     do
         at = parent_of(at);
     while (ask_stat(tool, at, &above) == ERR_NO_NODE && at.path.len > 0);
