@@ -167,10 +167,10 @@ struct message_sync {
 
 enum member_slow {
     MEMBER_SLOW_DISK = 1,
-    MEMBER_SLOW_LINK = 2, /* The leader finds its link to the member slow. */
-    MEMBER_RESIGNED = 4,  /* The member has lately stopped leading, because its links were slow. */
-    MEMBER_LAGS = 8,      /* The member tells its mounts to leave. */
-    MEMBER_STALLED = 16,  /* No write ends at the member, or the member is far behind a majority. */
+    MEMBER_SLOW_LINK = 2,   /* The leader finds its link to the member slow. */
+    MEMBER_RESIGNED = 4,    /* The member has lately stopped leading, because its links were slow. */
+    MEMBER_LAGS = 8,        /* The member tells its mounts to leave. */
+    MEMBER_STALLED = 16,    /* No write ends at the member, or the member is far behind a majority. */
     MEMBER_UNLOADABLE = 32, /* The member's last snapshot does not load, so its log grows. */
     MEMBER_SLOW_LINKS = MEMBER_SLOW_LINK | MEMBER_RESIGNED,
 };
@@ -249,7 +249,7 @@ struct message_query {
 struct message_answer {
     uint64_t id;
     int code;      /* why there is none: as state_find says, TOO_MANY, NO_QUORUM; BUSY: it is to be asked again */
-    uint64_t zxid; /* of the state that this part tells of */
+    uint64_t zxid; /* of the state that this part tells of; with TOO_EARLY, of the earliest state, or 0 */
     bool last;     /* also with a code */
     struct bytes records; /* ≤ LIMIT_ANSWER_BYTES; a record may go on in the next part */
 };

@@ -75,6 +75,14 @@ uint64_t store_snapshot_zxid(const struct store *store)
     return newest != NULL ? newest->zxid : 0;
 }
 
+uint64_t store_earliest_zxid(const struct store *store)
+{
+    for (size_t i = 0; store->base != 0 && i < store->snapshot_count; i++)
+        if (store->snapshots[i].state != SNAPSHOT_BAD && store->snapshots[i].zxid >= store->base)
+            return store->snapshots[i].zxid;
+    return 0;
+}
+
 uint64_t store_since_snapshot_bytes(const struct store *store)
 {
     return store->bytes - store->since_bytes;

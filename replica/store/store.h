@@ -124,6 +124,9 @@ uint64_t store_snapshot_zxid(const struct store *store); /* of the newest valid 
  * is left. */
 bool store_has_bad_snapshot(const struct store *store, uint64_t before);
 
+/* Returns the zxid of the earliest state that the history can rebuild, or 0 if the log has everything. */
+uint64_t store_earliest_zxid(const struct store *store);
+
 /* From now on a purge leaves so many snapshots, 1 at least; while there are fewer, all of the log. */
 void store_keep_snapshots(struct store *store, uint32_t count);
 

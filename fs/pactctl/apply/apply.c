@@ -17,6 +17,7 @@
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/long_names.h"
+#include "fs/pactctl/tool/past_changes.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/base/quantity.h"
@@ -25,7 +26,8 @@ enum { EXIT_DIFFERS = 3, PLAN_ID_DIGITS = 16, ATTEMPTS = 10 };
 
 struct apply_job {
     struct tool *tool;
-    const char *directory, *when, *backup; /* One of these is the source. */
+    const char *directory, *when, *backup; /* One of these, `before` or `undo` is the source. */
+    uint64_t before;                       /* a zxid, or 0 */
     struct undo undo;
     struct exclusions exclusions;
     bool deletes, tells_drift, shows_private;
@@ -40,22 +42,40 @@ struct apply_job {
     struct plan plan;
 };
 
+/* A zxid in the future would stand for the present tree, so that a mistyped one would seem to need no undoing. */
+static int check_committed(struct apply_job *job)
+{
+    struct client_info info;
+    const uint64_t zxid = job->undo.count > 0 ? job->undo.zxids[job->undo.count - 1] : job->before;
+    if (zxid == 0)
+        return EXIT_DONE;
+    const int code = tool_sync(job->tool);
+    if (code != ERR_OK)
+        return fail_to_ask(job->tool, NULL, code);
+    client_info(job->tool->client, &info);
+    if (zxid > info.applied)
+        return fail("zxid 0x%" PRIx64 " is in the future; pactctl log -r lists the changes of %s", zxid, job->path);
+    return EXIT_DONE;
+}
+
 /* Asks for the cluster, and for the bytes below the path, before any tree is loaded. */
 static int survey_job(struct apply_job *job, uint64_t *bytes)
 {
     struct client_info info;
     struct node_stat stat;
-    const int code = connect_without_tree(job->tool, FOR_CHANGES, NULL);
+    int code = connect_without_tree(job->tool, FOR_CHANGES, NULL);
     if (code != EXIT_DONE)
         return code;
     client_info(job->tool->client, &info);
     sodium_bin2hex(job->cluster, sizeof job->cluster, info.cluster, UNDO_CLUSTER_DIGITS / 2);
     *bytes = ask_stat(job->tool, where_of(job->path), &stat) == ERR_OK ? stat.subtree_bytes : 0;
-    tool_close(job->tool);
-    if (job->undo.count > 0 && strcmp(job->cluster, job->undo.cluster) != 0)
-        return fail("the change was made in cluster %s, but %s is cluster %s; name the right servers with -s",
+    if (job->undo.cluster[0] != '\0' && strcmp(job->cluster, job->undo.cluster) != 0)
+        code = fail("the change was made in cluster %s, but %s is cluster %s; name the right servers with -s",
                     job->undo.cluster, job->tool->address, job->cluster);
-    return EXIT_DONE;
+    else
+        code = check_committed(job);
+    tool_close(job->tool);
+    return code;
 }
 
 static uint64_t memory_bytes(void)
@@ -93,8 +113,9 @@ static int read_wanted(struct apply_job *job)
         return code != EXIT_DONE ? code : read_directory(job, present_bytes);
     struct subtree source = {
         .path = job->path, .when = job->when, .backup = job->backup, .may_be_missing = job->backup == NULL};
-    if (job->undo.count > 0) {
-        snprintf(before, sizeof before, "0x%" PRIx64, job->undo.zxids[0] - 1);
+    const uint64_t first_undone = job->undo.count > 0 ? job->undo.zxids[0] : job->before;
+    if (first_undone != 0) {
+        snprintf(before, sizeof before, "0x%" PRIx64, first_undone - 1);
         source.when = before;
     }
     code = subtree_load(job->tool, &source);
@@ -269,6 +290,31 @@ static int check_steps(struct apply_job *job)
     return code;
 }
 
+struct kept_change {
+    bool is_found, is_deletion;
+};
+
+static void note_kept_change(void *arg, const struct audit_change *change)
+{
+    struct kept_change *kept = arg;
+    kept->is_found = true;
+    kept->is_deletion |= change->event == AUDIT_DELETED;
+}
+
+/* Users give --to the zxid of their mistake. The signs are an empty plan, or a deletion that stays. */
+static void warn_of_kept_change(struct apply_job *job)
+{
+    struct kept_change kept = {0};
+    uint64_t zxid;
+    if (job->when == NULL || !parse_change_zxid(job->when, &zxid))
+        return;
+    past_changes_read(job->tool,
+                      &(struct past_changes){job->path, QUERY_ALL_BELOW, zxid - 1, zxid, note_kept_change, &kept});
+    if (kept.is_deletion || (kept.is_found && job->plan.count == 0))
+        fail("warning: --to keeps the change of zxid 0x%" PRIx64 "; to undo that change too, use --before 0x%" PRIx64,
+             zxid, zxid);
+}
+
 /* With -n, the plan is shown even if the command would refuse it. */
 static int carry_out_job(struct apply_job *job)
 {
@@ -282,6 +328,8 @@ static int carry_out_job(struct apply_job *job)
             job->path);
     if (code == EXIT_DONE && job->directory != NULL)
         ignored_warn(&job->plan, job->directory, job->path);
+    if (code == EXIT_DONE)
+        warn_of_kept_change(job);
     if (code == EXIT_DONE && job->sending.only_checks)
         code = print_outcome(job, NULL);
     if (code == EXIT_DONE)
@@ -332,6 +380,8 @@ static bool take_apply_value(struct apply_job *job, int letter)
     case 'i':
         job->reviewed = optarg;
         return strspn(optarg, "0123456789abcdefABCDEF") == PLAN_ID_DIGITS && optarg[PLAN_ID_DIGITS] == '\0';
+    case 'B':
+        return parse_change_zxid(optarg, &job->before);
     case 'u':
         return undo_parse(optarg, &job->undo);
     default:
@@ -341,17 +391,13 @@ static bool take_apply_value(struct apply_job *job, int letter)
 
 static int parse_apply_options(struct apply_job *job, int count, char **words)
 {
-    static const struct option options[] = {{"delete", no_argument, NULL, 'd'},
-                                            {"force", no_argument, NULL, 'f'},
-                                            {"steps", no_argument, NULL, 's'},
-                                            {"to", required_argument, NULL, 't'},
-                                            {"from", required_argument, NULL, 'b'},
-                                            {"undo", required_argument, NULL, 'u'},
-                                            {"exclude", required_argument, NULL, 'x'},
-                                            {"exit-code", no_argument, NULL, 'e'},
-                                            {"show-private", no_argument, NULL, 'p'},
-                                            {"if-plan", required_argument, NULL, 'i'},
-                                            {0}};
+    static const struct option options[] = {
+        {"delete", no_argument, NULL, 'd'},        {"force", no_argument, NULL, 'f'},
+        {"steps", no_argument, NULL, 's'},         {"to", required_argument, NULL, 't'},
+        {"before", required_argument, NULL, 'B'},  {"from", required_argument, NULL, 'b'},
+        {"undo", required_argument, NULL, 'u'},    {"exclude", required_argument, NULL, 'x'},
+        {"exit-code", no_argument, NULL, 'e'},     {"show-private", no_argument, NULL, 'p'},
+        {"if-plan", required_argument, NULL, 'i'}, {0}};
     job->exclusions.patterns = mem_array((size_t)count, sizeof *job->exclusions.patterns);
     for (int c; (c = option_next(count, words, "+n", options)) != -1;) {
         if (!take_apply_value(job, c))
@@ -370,7 +416,7 @@ static int parse_apply_options(struct apply_job *job, int count, char **words)
 
 static int count_sources(const struct apply_job *job)
 {
-    return (job->when != NULL) + (job->backup != NULL) + (job->undo.count > 0);
+    return (job->when != NULL) + (job->before != 0) + (job->backup != NULL) + (job->undo.count > 0);
 }
 
 static int end_job(struct apply_job *job, int code)

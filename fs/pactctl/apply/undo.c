@@ -8,22 +8,19 @@
 
 bool undo_parse(const char *text, struct undo *undo)
 {
-    if (strspn(text, "0123456789abcdef") != UNDO_CLUSTER_DIGITS || text[UNDO_CLUSTER_DIGITS] != ':')
-        return false;
-    memcpy(undo->cluster, text, UNDO_CLUSTER_DIGITS);
-    undo->zxids = mem_grow(undo->zxids, strlen(text) * sizeof *undo->zxids);
+    const bool has_cluster =
+        strspn(text, "0123456789abcdef") == UNDO_CLUSTER_DIGITS && text[UNDO_CLUSTER_DIGITS] == ':';
+    snprintf(undo->cluster, sizeof undo->cluster, "%s", has_cluster ? text : "");
+    undo->zxids = mem_grow(undo->zxids, (strlen(text) + 1) * sizeof *undo->zxids);
     undo->count = 0;
-    const char *at = text + UNDO_CLUSTER_DIGITS;
-    do {
-        char *end;
-        const uint64_t zxid = strtoull(at + 1, &end, 16);
-        if (strncmp(at + 1, "0x", 2) != 0 || zxid == UINT64_MAX ||
-            zxid <= (undo->count > 0 ? undo->zxids[undo->count - 1] : 1))
-            return false;
-        undo->zxids[undo->count++] = zxid;
-        at = end;
-    } while (*at == ',');
-    return *at == '\0';
+    char *list = mem_text(has_cluster ? text + UNDO_CLUSTER_DIGITS + 1 : text);
+    bool is_valid = true;
+    for (char *rest = list; is_valid && rest != NULL; undo->count++) {
+        uint64_t *zxid = &undo->zxids[undo->count];
+        is_valid = parse_change_zxid(strsep(&rest, ","), zxid) && (undo->count == 0 || *zxid > zxid[-1]);
+    }
+    free(list);
+    return is_valid;
 }
 
 enum author_bit { BY_CHANGE = 1, BY_OTHERS = 2 };
@@ -123,11 +120,21 @@ static int keep_own_items(struct touched_path *paths, struct plan *plan)
     return code;
 }
 
+static bool has_own_change(const struct touched_path *paths)
+{
+    while (paths != NULL && !(paths->authors & BY_CHANGE))
+        paths = paths->hh.next;
+    return paths != NULL;
+}
+
 int undo_narrow(struct tool *tool, const struct undo *undo, const struct plan_sides *present, struct plan *plan)
 {
     struct touched_path *paths = NULL;
     tool_close(tool);
     int code = find_authors(tool, undo, present, &paths);
+    if (code == EXIT_DONE && !has_own_change(paths) && !present->is_quiet)
+        fail("warning: zxid 0x%" PRIx64 " has changed nothing in %s; pactctl log -r lists the changes there",
+             undo->zxids[0], present->path);
     if (code == EXIT_DONE)
         code = keep_own_items(paths, plan);
     plan->condition.since_zxid = 0; /* Each item guards its own znode, and no other znode matters. */

@@ -8,12 +8,12 @@
 enum { UNDO_CLUSTER_DIGITS = 16 }; /* The start of the cluster's id names the cluster. */
 
 struct undo {
-    char cluster[UNDO_CLUSTER_DIGITS + 1];
-    uint64_t *zxids; /* They ascend. The caller frees them. */
+    char cluster[UNDO_CLUSTER_DIGITS + 1]; /* "" means the cluster that the tool reaches. */
+    uint64_t *zxids;                       /* They ascend. The caller frees them. */
     size_t count;
 };
 
-/* Reads CLUSTER:ZXID[,ZXID…]. */
+/* Reads [CLUSTER:]ZXID[,ZXID…]. */
 bool undo_parse(const char *text, struct undo *undo);
 /* Takes the plan from the present state to that before the first transaction. Keeps only the items that invert the
  * transactions, and fails if somebody has changed such a znode since. It closes the tool's connection. */

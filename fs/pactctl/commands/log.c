@@ -9,6 +9,7 @@
 #include "fs/pactctl/commands/log_print.h"
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/connect.h"
+#include "fs/pactctl/tool/mount_path.h"
 #include "proto/base/memory.h"
 #include "proto/os/signals.h"
 
@@ -19,6 +20,7 @@ struct listing {
     struct arena *arena;
     uint64_t newest; /* Without --follow, the list ends at the entry that was the newest when it began. */
     bool is_done;
+    bool is_path_settled; /* The path has a change, or has been looked up. */
 };
 
 static void warn_of_gap(const struct audit_gap *gap)
@@ -30,6 +32,20 @@ static void warn_of_gap(const struct audit_gap *gap)
          " (%s)",
          gap->owner.len > 0 ? " by " : "", (int)gap->owner.len, gap->owner.len > 0 ? (const char *)gap->owner.at : "",
          gap->after, gap->last, time);
+}
+
+/* An empty list would suggest that nobody has touched a path that is only mistyped. */
+static void warn_of_unknown_path(struct listing *listing)
+{
+    struct node_stat stat;
+    if (listing->is_path_settled || listing->query.moment.zxid < listing->newest)
+        return;
+    listing->is_path_settled = true;
+    const int code = ask_stat(listing->tool, listing->query.at, &stat);
+    if (code != ERR_NO_NODE && code != ERR_NOT_DIR)
+        return;
+    fail("warning: %s does not exist, and no change of it was found", listing->path);
+    mount_path_warn(listing->query.at);
 }
 
 static void end_page(struct listing *listing, const struct audit_end *end)
@@ -60,8 +76,10 @@ static int print_page(struct listing *listing, struct bytes items)
             return ERR_CORRUPT;
         if (item.is_end) {
             end_page(listing, &item.end);
+            warn_of_unknown_path(listing);
             return ERR_OK;
         }
+        listing->is_path_settled = true;
         if (listing->tool->json)
             log_print_json(&item.change);
         else

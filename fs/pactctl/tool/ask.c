@@ -1,5 +1,6 @@
 #include "fs/pactctl/tool/ask.h"
 
+#include <inttypes.h>
 #include <semaphore.h>
 #include <stdlib.h>
 
@@ -189,6 +190,7 @@ int ask_past(struct tool *tool, const char *path, const struct moment *moment, s
     }
     if (code == ERR_OK)
         code = query_view(reply.left, reply.zxid, state);
+    const uint64_t earliest = reply.zxid;
     reply_free(&reply);
     if (code == ERR_OK || code == ERR_NOT_SUPPORTED)
         return EXIT_DONE;
@@ -196,8 +198,11 @@ int ask_past(struct tool *tool, const char *path, const struct moment *moment, s
         *is_missing = true;
         return EXIT_DONE;
     }
-    if (code == ERR_TOO_EARLY)
-        return fail("the log does not go back so far");
+    if (code == ERR_TOO_EARLY && earliest != 0)
+        return fail("the log does not go back so far: it begins after zxid 0x%" PRIx64 " (see --history of pactd)",
+                    earliest);
+    if (code == ERR_TOO_EARLY) /* The log is whole, or the replica is of 1.6.0. */
+        return fail("the log does not go back so far: pactctl log shows its first change");
     if (code == ERR_TOO_BIG)
         return fail("%s: too much to be shown at once, given the replica's memory; try a subdirectory", path);
     if (code == ERR_CORRUPT || code == ERR_IO || code == ERR_NO_SPACE)

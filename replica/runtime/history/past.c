@@ -499,7 +499,7 @@ void past_explain(const struct past *past, int code, char *text, size_t text_len
     if (code == ERR_TOO_EARLY)
         snprintf(text, text_len,
                  "the log does not go back so far: it begins after zxid 0x%" PRIx64 " (see --history of pactd)",
-                 store_base_zxid(past->replica->store));
+                 store_earliest_zxid(past->replica->store));
     else if (code == ERR_TOO_BIG)
         snprintf(text, text_len,
                  "too much to be shown at once: the replica can spare %" PRIu64

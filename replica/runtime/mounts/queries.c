@@ -34,7 +34,8 @@ static void send_part(struct replica *replica, struct attachment *attachment, co
 
 static void refuse_query(struct replica *replica, struct attachment *attachment, uint64_t id, int code)
 {
-    send_part(replica, attachment, &(struct message_answer){.id = id, .code = code, .last = true});
+    const uint64_t zxid = code == ERR_TOO_EARLY ? store_earliest_zxid(replica->store) : 0;
+    send_part(replica, attachment, &(struct message_answer){.id = id, .code = code, .zxid = zxid, .last = true});
 }
 
 static void end_follower(struct attachment *attachment)

@@ -103,7 +103,7 @@ for source in "--to=$then" --from=backup; do
     spoil
     check "revert $source" ctl revert "$source" /app
     check "  restores names, links, owners and attributes" diff <(echo "$good") <(described)
-    gives "  and a second run changes nothing" "" changes revert "$source" /app
+    check "  and a second run changes nothing" test "$(changes revert "$source" /app 2>/dev/null && echo none)" = $'\nnone'
 done
 gives "a directory has its counter again" /app/queue/job-0000000001 ctl create -s /app/queue/job-
 check "the lock is still held" not ctl lock -n /app/lock true

@@ -53,7 +53,7 @@ changed /app/link
 deleted /app/link
 END_OF_LIST
 lists "a path has the rename of a directory above it" ctl log /app/moved/deep <<<'renamed /app/sub -> /app/moved'
-lists "a path that never existed has no changes" ctl log /never </dev/null
+lists "a path that never existed has only a warning" ctl log /never <<<'/never does not exist, and no change of it was found'
 ctl create $'/a b\nhost=c' x >/dev/null
 lists "a name cannot pose as a field or a line" ctl log $'/a b\nhost=c' <<<'created /a\040b\012host=c'
 

@@ -106,7 +106,7 @@ check "what was deleted can be had back" test "$(with reader export --at "$lost"
 check "it begins with the grant" not with reader export --at "$early" /team -
 check "but for who may read all" with auditor export --at "$early" /team -
 check "a later zxid is now" cmp <(with reader export --at 0xffffffffffff /team -) <(with reader export /team -)
-check "what the log has no more is told" eval '[[ $(with reader export --at -400d /team - 2>&1) == *"does not go back so far" ]]'
+check "what the log has no more is told" eval '[[ $(with reader export --at -400d /team - 2>&1) == *"does not go back so far: pactctl log shows its first change" ]]'
 
 echo "# what a directory has, from one place to another"
 with writer export /team/in "$WORK/in.tar" >/dev/null
