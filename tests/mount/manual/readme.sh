@@ -52,7 +52,9 @@ copy_from_consul() {
     to_entries | map({key, flags: 0, value: (.value | @base64)})'
 END
     chmod +x "$scratch/bin/consul"
-    for _ in 1 2; do check "$("$root/tests/mount/support/example" from-consul.md 'kv export')" ''; done
+    for said in 'pactctl: warning: … the name a {seq} is taken literally; … -s' ''; do
+        check "$("$root/tests/mount/support/example" from-consul.md 'kv export')" "$said"
+    done
     check "pactctl get '/app/a {seq}' | cat -A" 'x^@y$'
     check 'sync /mnt/pact; cat -A /mnt/pact/app/{.pact/data,empty}; rmdir /mnt/pact/folder' all
 }
