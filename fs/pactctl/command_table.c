@@ -211,14 +211,15 @@ const struct command commands[] = {
      "n",
      GROUP_TREES,
      NULL,
-     {"revert", "[-n] [--force] [--steps] (--to WHEN | --from BACKUP | --undo CHANGE) PATH",
+     {"revert", "[-n] [--force] [--steps] --before ZXID | --to WHEN | --from BACKUP | --undo CHANGE PATH",
       "Give a subtree its earlier content, in one transaction.",
       "Newer znodes are deleted.\n"
+      "--before ZXID  the state before a change that log has printed\n"
       "--to WHEN      the state after a zxid, or at a time such as -10m or 2026-12-24T18:00\n"
       "--from BACKUP  the state in a backup\n"
-      "--undo CHANGE  invert only one apply or revert, which has printed CHANGE\n"
+      "--undo CHANGE  invert only one change: a zxid from log, or what apply or revert has printed\n"
       "The other options are as for apply.",
-      "-n --to -10m /app"}},
+      "-n --before 0x100000005 /app"}},
     {command_export,
      "",
      GROUP_TREES,

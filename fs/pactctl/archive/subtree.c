@@ -35,6 +35,8 @@ int subtree_load(struct tool *tool, struct subtree *subtree)
     if (code != EXIT_DONE || load.copy == NULL)
         return code;
     subtree->state = load.copy;
+    if (subtree->backup != NULL && find_node(load.copy, load.path, &code) == NULL && code == ERR_NO_NODE)
+        return fail("%s: no such znode in the backup %s", subtree->path, subtree->backup);
     subtree->top = find_or_fail(load.copy, load.path);
     if (subtree->top == NULL || check_reached(&load, subtree->when) != EXIT_DONE)
         return EXIT_FAILED;
