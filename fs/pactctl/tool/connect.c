@@ -124,7 +124,8 @@ static struct client_options options_for(enum purpose purpose)
 int connect_quietly(struct tool *tool, enum purpose purpose)
 {
     char text[256];
-    const struct client_options options = options_for(purpose);
+    struct client_options options = options_for(purpose);
+    options.ends_with_key = true;
     const int code = open_client(tool, &options, text, sizeof text);
     return code == ERR_OK ? wait_ready(tool) : code;
 }

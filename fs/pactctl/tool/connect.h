@@ -16,7 +16,8 @@ enum purpose {
 /* Sets tool->client. `events` may be NULL. A replica that is too old for queries or views sends the whole tree. */
 int connect_without_tree(struct tool *tool, enum purpose purpose, const struct client_events *events);
 
-/* Works like connect_without_tree after tool_use, but prints nothing and returns ERR_OK or an error code. */
+/* Works like connect_without_tree after tool_use, but prints nothing and returns ERR_OK or an error code. The client
+ * closes if its key ends, as a one-time token does by its own request. */
 int connect_quietly(struct tool *tool, enum purpose purpose);
 
 struct tree_load {
