@@ -10,8 +10,9 @@ gets() { [[ $(get "$1") == "$2" ]]; }
 
 # nginx on B; A changes its site, tests it and renames it into place; a watcher on B has nginx reload.
 site() { # ANSWER
-    printf 'server { listen 127.0.0.1:%d; root %s/www; location /answer { return 200 "%s"; } }\n' "$port" "$B" "$1" \
-        >"$A/nginx/.site.new" && mv "$A/nginx/.site.new" "$A/nginx/site.conf"
+    local cached='open_file_cache max=10; open_file_cache_valid 1s;'
+    echo "server { listen 127.0.0.1:$port; root $B/www; location /answer { return 200 \"$1\"; }
+        location /sendfile-on { $cached sendfile on; } location /sendfile-off { $cached } }" >"$A/nginx/.site.new" && mv "$A/nginx/.site.new" "$A/nginx/site.conf"
 }
 start_nginx() {
     mkdir "$A/nginx" "$A/www" && echo page >"$A/www/page" && sync_b
@@ -31,9 +32,19 @@ pages() {
     gets page page && echo changed >"$A/www/page" && sync_b && gets page changed &&
         head -c 1000000 /dev/urandom >"$A/www/large" && sync_b && get large | cmp - "$A/www/large"
 }
+gets_range() { [[ $(curl -s --max-time 10 --range 4- "http://127.0.0.1:$port/$1") == "$2" ]]; } # PAGE TEXT
+cached_pages() {
+    local page text
+    for page in sendfile-{on,off}; do
+        for text in 'the first page' 'the second and longer page' 'the third'; do
+            echo "$text" >"$A/www/$page" && sync_b && eventually gets_range "$page" "${text#the }" && gets "$page" "$text" || return
+        done
+    done
+}
 row nginx "starts with a site on the mount" start_nginx
 row nginx "reloads when the other host replaces the site" reloads
 row nginx "serves files that the other host writes" pages
+row nginx "serves ranges of rewritten files that it keeps open" cached_pages
 
 # Its own inotify: --hostsdir.
 dns() { [[ $(/usr/bin/python3 "$WORK/ask.py" "$((port + 1))" "$1") == "$2" ]]; }

@@ -114,6 +114,7 @@ static void note_descriptor(struct fields *to, const struct descriptor *descript
     NOTE(to, descriptor->read_at);
     NOTE(to, descriptor->changed_by);
     NOTE(to, descriptor->scan);
+    NOTE(to, descriptor->shown_to);
     NOTE(to, descriptor->behind_prev != NULL);
     NOTE(to, descriptor->unreported_prev != NULL);
     NOTE(to, descriptor->creator_prev != NULL);
@@ -161,6 +162,7 @@ struct saved_open_file {
         struct fd *fd;
         struct carried_descriptor record;
         struct data *kept;
+        int32_t shown_to;
     } descriptors[FDS];
 };
 
@@ -178,6 +180,7 @@ static void save_open_file(const struct written_file *file, struct saved_open_fi
         const size_t i = to->count++;
         to->descriptors[i].fd = descriptor->owner;
         to->descriptors[i].kept = data_ref(written_export_descriptor(descriptor, &to->descriptors[i].record));
+        to->descriptors[i].shown_to = written_export_shown(descriptor);
     }
 }
 
@@ -190,6 +193,7 @@ static void restore_open_file(struct file *file, const struct saved_open_file *f
         struct fd *fd = from->descriptors[i].fd;
         fd->descriptor = written_import_descriptor(machine, file->written, fd, &fd->bookmark,
                                                    &from->descriptors[i].record, from->descriptors[i].kept);
+        written_import_shown(fd->descriptor, from->descriptors[i].shown_to);
         data_unref(from->descriptors[i].kept);
     }
     for (size_t i = 0; i < CARRIED_CONTENTS; i++)

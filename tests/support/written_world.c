@@ -147,6 +147,14 @@ void world_put(struct descriptor *descriptor, int32_t pid, uint64_t offset, cons
     world_take_outputs();
 }
 
+void world_store(struct descriptor *descriptor, uint64_t offset, const char *text)
+{
+    struct actor actor = world_actor_of(UNSEEN);
+    actor.is_page = true;
+    assert_int_equal(written_write(machine, descriptor, &actor, offset, bytes_of_text(text)), ERR_OK);
+    world_take_outputs();
+}
+
 void world_empty(struct descriptor *descriptor, int32_t pid)
 {
     const struct actor actor = world_actor_of(pid);
@@ -239,6 +247,7 @@ void world_drop_machine(void)
         assert_false(call->waits);
     assert_true(!machine->versions && !machine->timers && !machine->behind && !machine->unreported);
     assert_true(!machine->olds && !machine->old_bytes && !machine->keepers && !machine->creators);
+    assert_null(machine->locked_files);
 }
 
 void world_replace_worker(void)

@@ -78,6 +78,8 @@ void world_answer(int code);
 struct descriptor *world_open_at(struct fd *fd, struct file *file, int32_t pid, unsigned flags);
 void world_close_fd(struct descriptor *descriptor);
 void world_put(struct descriptor *descriptor, int32_t pid, uint64_t offset, const char *text);
+/* Gives the write of a mapped page, for which the kernel has chosen this descriptor. */
+void world_store(struct descriptor *descriptor, uint64_t offset, const char *text);
 void world_empty(struct descriptor *descriptor, int32_t pid);
 struct call *world_append(struct descriptor *descriptor, int32_t pid, const char *text);
 struct call *world_flush(struct descriptor *descriptor);

@@ -1,7 +1,8 @@
 /* Gives the state machine of open files random inputs, which must keep its invariants. A reload between two inputs must
- * change nothing. */
+ * change nothing. No kill may drop a buffer on which something else depends. */
 #include <stdlib.h>
 
+#include "fs/mount/buffer/pending.h"
 #include "tests/support/seed.h"
 #include "tests/support/written_reload.h"
 #include "tests/support/written_world.h"
@@ -35,6 +36,132 @@ static bool is_deleting(const struct file *file)
     return file->written && file->written->committed.state == FILE_DELETING;
 }
 
+/* --- invariants 14 and 15 of machine.h --- */
+
+enum { INPUTS = 400 };
+
+/* A buffer with data. The time of its first write tells it from all others, also after a move. */
+struct seen_buffer {
+    uint64_t birth_ms;
+    unsigned authors; /* A bit for each process. */
+    bool is_database; /* It changes a locked file in place. */
+};
+
+static struct {
+    uint64_t needed[INPUTS * (FILES + 1)]; /* The births of the buffers that no kill may drop. */
+    size_t needed_count;
+    bool is_releasing; /* Other inputs also free descriptors without a RELEASE, as the end of a worker does. */
+    uint64_t drops, shared_pages, databases; /* These count over all runs. */
+} kills;
+
+static uint64_t birth_of(const struct pending_version *version)
+{
+    return version ? version->written_ms : 0;
+}
+
+static struct seen_buffer look_at_buffer(const struct written_file *file)
+{
+    const struct pending_version *buffer = file ? pending_buffer(file) : NULL;
+    struct seen_buffer seen = {.birth_ms = birth_of(buffer)};
+    if (!seen.birth_ms)
+        return seen;
+    for (unsigned i = 0; i < buffer->author_count; i++)
+        seen.authors |= 1u << buffer->authors[i];
+    for (const struct descriptor *descriptor = file->descriptors; descriptor; descriptor = descriptor->next)
+        seen.is_database |= descriptor->locks && !pending_is_whole(buffer);
+    return seen;
+}
+
+static const struct pending_version *find_version(uint64_t birth_ms)
+{
+    const struct pending_version *version = birth_ms ? machine->versions : NULL;
+    while (version && birth_of(version) != birth_ms)
+        version = version->all_next;
+    return version;
+}
+
+static void judge_loss(void *unused, const struct written_loss *loss)
+{
+    (void)unused;
+    if (loss->cause != LOSS_BY_KILL || !kills.is_releasing)
+        return;
+    const struct file *file = loss->file;
+    kills.drops++;
+    for (size_t i = 0; i < kills.needed_count; i++)
+        assert_int_not_equal(kills.needed[i], birth_of(pending_buffer(file->written)));
+}
+
+static struct call *release(struct descriptor *descriptor)
+{
+    kills.is_releasing = true;
+    struct call *call = world_release(descriptor);
+    kills.is_releasing = false;
+    return call;
+}
+
+/* A change to a locked file that is on its way to the replicas needs the other buffers of its authors. */
+static void note_sealed_databases(const struct seen_buffer before[FILES])
+{
+    for (const struct seen_buffer *other = before; other < before + FILES; other++) {
+        bool is_needed = false;
+        for (const struct seen_buffer *database = before; database < before + FILES; database++) {
+            const struct pending_version *version = database->is_database ? find_version(database->birth_ms) : NULL;
+            is_needed |= version && pending_is_sealed(version) && !pending_is_whole(version) &&
+                         (database->authors & other->authors);
+        }
+        if (is_needed)
+            kills.needed[kills.needed_count++] = other->birth_ms;
+    }
+}
+
+static void store_any(struct descriptor *descriptor)
+{
+    const struct written_file *file = descriptor->file;
+    world_store(descriptor, pick(12), "page");
+    const struct pending_version *buffer = pending_buffer(file);
+    for (const struct descriptor *any = file->descriptors; any; any = any->next)
+        assert_true(!any->reads || !any->writes || any->unconfirmed || any->bookmark->dirty);
+    if (buffer && (file->writers > 1 || (!pending_is_whole(buffer) && file->committed.state == FILE_NAMED))) {
+        kills.needed[kills.needed_count++] = birth_of(buffer);
+        kills.shared_pages++;
+    }
+}
+
+/* The kernel closes all descriptors of a killed process, and then releases them. */
+static void kill_process(int32_t pid, const struct seen_buffer before[FILES])
+{
+    const size_t first = pick(FDS);
+    unsigned buffers = 0, dropped = 0;
+    bool has_database = false;
+    for (size_t i = 0; i < (size_t)2 * FDS; i++) {
+        struct descriptor *descriptor = world.fds[(first + i) % FDS].descriptor;
+        if (!world_new_call(true))
+            return;
+        if (descriptor && descriptor->opener == pid)
+            (void)(i < FDS ? world_close_by(descriptor, pid, true) : release(descriptor));
+    }
+    for (const struct seen_buffer *seen = before; seen < before + FILES; seen++) {
+        if (!(seen->authors & 1u << pid))
+            continue;
+        buffers++;
+        dropped += !find_version(seen->birth_ms);
+        has_database |= seen->is_database;
+    }
+    kills.databases += has_database && buffers > 1;
+    assert_true(!has_database || !dropped || dropped == buffers);
+}
+
+/* A reload postpones the times of all buffers. */
+static bool reload(uint64_t pause_ms)
+{
+    const bool has_reloaded = world_reload(pause_ms);
+    for (size_t i = 0; has_reloaded && i < kills.needed_count; i++)
+        kills.needed[i] += pause_ms;
+    return has_reloaded;
+}
+
+/* --- inputs --- */
+
 static void open_any(struct fd *fd)
 {
     struct file *file = any_file();
@@ -46,6 +173,8 @@ static void open_any(struct fd *fd)
     else if (flags & WRITE && file->tree.state == FILE_NAMED && pick(2))
         flags |= UNCONFIRMED;
     world_open_at(fd, file, (int32_t)pick(PROCESSES), flags);
+    if (!pick(3))
+        written_locks(machine, fd->descriptor);
 }
 
 static void write_any(struct descriptor *descriptor, const struct actor *actor)
@@ -55,7 +184,9 @@ static void write_any(struct descriptor *descriptor, const struct actor *actor)
     (void)written_size(descriptor);
     if (kind < 1) {
         assert_int_equal(written_grow(machine, descriptor, actor, pick(20)), ERR_OK);
-    } else if (kind < 8) {
+    } else if (kind < 3) {
+        store_any(descriptor);
+    } else if (kind < 10) {
         world_put(descriptor, actor->family.pids[0], pick(12), "abc");
     } else if (kind < 12) {
         written_empty(machine, descriptor, actor, family_process(&actor->family));
@@ -75,7 +206,10 @@ static void read_any(struct descriptor *descriptor, const struct family *family)
     struct node_stat stat = {0};
     const uint64_t kind = pick(10);
     struct visit visit = {.may_wait = pick(2), .family = *family};
+    if (!pick(8))
+        written_path_shown(descriptor->file, family);
     if (kind < 6) {
+        visit.names_offset = pick(2);
         (void)written_read(machine, descriptor, &visit, pick(2) ? descriptor->bookmark->read_to : pick(12), 1 + pick(8),
                            &data);
     } else if (kind < 7) {
@@ -127,7 +261,7 @@ static void flush_any(struct descriptor *descriptor, const struct family *family
     world_await(call);
     (void)written_flushed(machine, descriptor, &pages);
     if (pick(2) && world_new_call(true))
-        world_release(descriptor);
+        release(descriptor);
 }
 
 static void end_any(struct descriptor *descriptor, const struct actor *actor)
@@ -244,7 +378,12 @@ static void give_any_input(void)
 {
     const uint64_t kind = pick(200);
     struct written_file *file = any_open_file();
-    if (kind < 120)
+    struct seen_buffer before[FILES];
+    for (size_t i = 0; i < FILES; i++)
+        before[i] = look_at_buffer(world.files[i].written);
+    if (kind < 4)
+        kill_process((int32_t)(1 + pick(PROCESSES - 1)), before);
+    else if (kind < 120)
         use_any_fd();
     else if (kind < 150 && world.flight_count)
         answer_any();
@@ -261,6 +400,7 @@ static void give_any_input(void)
     else
         world_replace_worker();
     world_take_outputs();
+    note_sealed_databases(before);
     for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
         assert_true(!call->waits || world.flight_count || written_due_ms(machine) <= machine->now_ms + REWRITE_WAIT_MS);
 }
@@ -286,7 +426,7 @@ static void drain(void)
 /* SEED=N begins with the seed of an earlier run. */
 static void random_inputs_keep_the_invariants(void **unused)
 {
-    enum { INPUTS = 400, INPUTS_PER_RELOAD = 8 };
+    enum { INPUTS_PER_RELOAD = 8 };
     uint64_t reloads = 0;
     const char *given = getenv("SEED");
     const uint64_t first = given ? strtoull(given, NULL, 10) : first_seed();
@@ -294,17 +434,22 @@ static void random_inputs_keep_the_invariants(void **unused)
     print_message("seeds from %llu\n", (unsigned long long)first);
     for (uint64_t seed = first; seed < first + runs; seed++) {
         world_begin(unused);
+        machine->hooks.lost = judge_loss;
+        kills.needed_count = 0;
         world.random = seed * 0x9e3779b97f4a7c15u;
         for (unsigned i = 0; i < INPUTS; i++) {
             give_any_input();
             if (!pick(INPUTS_PER_RELOAD))
-                reloads += world_reload(pick(INTERVAL_MS));
+                reloads += reload(pick(INTERVAL_MS));
         }
         drain();
         world_end(unused);
     }
     print_message("%llu reloads\n", (unsigned long long)reloads);
-    assert_true(reloads > runs);
+    print_message("%llu buffers dropped by kills, %llu shared pages, %llu kills of a process with files in step\n",
+                  (unsigned long long)kills.drops, (unsigned long long)kills.shared_pages,
+                  (unsigned long long)kills.databases);
+    assert_true(reloads > runs && kills.drops && kills.shared_pages && kills.databases);
 }
 
 int main(void)

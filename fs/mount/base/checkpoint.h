@@ -19,6 +19,7 @@ struct checkpoint;
 enum checkpoint_section {
     SECTION_VIEW = 1,
     SECTION_CLAIMS = 2,
+    SECTION_SHOWN = 3,
     SECTION_END,
 };
 

@@ -55,6 +55,10 @@ enum handover_handle_bit {
     HANDOVER_UNVERIFIED = 128, /* This bit and the next are those of files/stale_opens.h. */
     HANDOVER_STALE = 256,
     HANDOVER_KEEPS = 512, /* It keeps an owned directory (processes/owner_keep.h). */
+    /* Release 1.6.0 ignores the remaining bits. */
+    HANDOVER_MAPPED = 1024, /* This bit and the next are those of files/mappings.h. */
+    HANDOVER_STOPPED = 2048,
+    HANDOVER_WRITE_REFUSED = 4096, /* Its last edit was a write that has failed. */
 };
 
 struct handover_handle {

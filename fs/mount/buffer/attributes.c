@@ -48,19 +48,26 @@ bool written_has_keeper(struct written *written, struct written_file *file)
     return false;
 }
 
-/* A reader that has read all of its version is a follower or a poller, and must learn of the next version. */
-static bool is_at_end(const struct bookmark *bookmark, uint64_t position)
+/* A reader that has read all of its version is a follower or a poller, and must learn of the next version. A reader
+ * that seems unused may have read all from the pages that another descriptor has filled. */
+static bool is_at_end(const struct descriptor *reader, uint64_t position)
 {
-    return position >= bookmark->size || (!position && bookmark->progress >= PROGRESS_AT_END);
+    const struct bookmark *bookmark = reader->bookmark;
+    if (position)
+        return position >= bookmark->size;
+    return !bookmark->size || bookmark->progress >= PROGRESS_AT_END ||
+           (bookmark->progress == PROGRESS_UNREAD && reader->file->paged);
 }
 
-/* After a lock, a reader that stands at offset 0 is about to read the newest version. */
+/* After a lock, a reader that stands at offset 0 is about to read the newest version. The kernel's pages never have an
+ * old version, so a mapping with the old size would end its process by SIGBUS. */
 int written_fstat(struct written *written, struct descriptor *descriptor, struct visit *visit, uint64_t position,
                   struct node_stat *stat)
 {
     struct bookmark *bookmark = descriptor->bookmark;
-    const bool keeps = reader_catch_up(written, descriptor, &visit->family), at_end = is_at_end(bookmark, position);
-    if (reader_is_older(descriptor) && !at_end &&
+    const bool keeps = reader_catch_up(written, descriptor, &visit->family);
+    const bool at_end = is_at_end(descriptor, position) || (!position && written_is_shown(descriptor, &visit->family));
+    if (reader_is_older(descriptor) && !at_end && !descriptor->paged &&
         (position || !reader_has_named(written, descriptor, &visit->family))) {
         stat->size = bookmark->size;
         stat->mtime_ns = descriptor->kept_mtime_ns ? descriptor->kept_mtime_ns : stat->mtime_ns;

@@ -188,6 +188,8 @@ struct descriptor *written_import_descriptor(struct written *written, struct wri
     descriptor->kept = data_ref(kept);
     if (from->has_closer)
         descriptor->closer = mem_copy(&from->closer, sizeof from->closer);
+    if (from->locks)
+        file_note_lock(written, file);
     if (from->is_behind)
         kept_freeze(written, descriptor);
     if (from->is_unreported)
@@ -197,4 +199,14 @@ struct descriptor *written_import_descriptor(struct written *written, struct wri
     if (from->is_in_buffer)
         pending_join(pending_buffer(file), descriptor);
     return descriptor;
+}
+
+int32_t written_export_shown(const struct descriptor *descriptor)
+{
+    return descriptor->shown_to;
+}
+
+void written_import_shown(struct descriptor *descriptor, int32_t shown_to)
+{
+    descriptor->shown_to = shown_to;
 }

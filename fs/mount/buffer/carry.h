@@ -98,4 +98,8 @@ struct descriptor *written_import_descriptor(struct written *written, struct wri
                                              struct bookmark *bookmark, const struct carried_descriptor *from,
                                              struct data *kept);
 
+/* These two carry descriptor.shown_to, which is younger than carried_descriptor. */
+int32_t written_export_shown(const struct descriptor *descriptor);
+void written_import_shown(struct descriptor *descriptor, int32_t shown_to);
+
 #endif

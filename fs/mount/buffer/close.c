@@ -86,6 +86,13 @@ static enum verdict judge_parting(const struct descriptor *descriptor, struct fl
     return is_sure && !descriptor->file->paged ? CLOSE_FINISHES : CLOSE_COMMITS;
 }
 
+/* A process that has inherited the descriptor may have inherited a mapping too, whose pages name no author. */
+static bool may_have_stored(const struct descriptor *descriptor, const struct flush *flush)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    return buffer && buffer->mapped && family_process(&flush->family) != descriptor->opener;
+}
+
 /* While the opener has the file open, the closes of other processes mean nothing: they got the descriptor from it. */
 static enum verdict judge_close(const struct written *written, const struct descriptor *descriptor, struct flush *flush)
 {
@@ -96,7 +103,8 @@ static enum verdict judge_close(const struct written *written, const struct desc
         return survives_kill(written, descriptor, closer) ? judge_parting(descriptor, flush) : CLOSE_ABANDONS;
     if (answer_to(flush, ASK_CLOSER_HOLDS) == ANSWER_YES)
         return CLOSE_GOES_ON;
-    if (descriptor->killed == opener && pending_is_doomed(pending_of(descriptor)))
+    if (descriptor->killed == opener && pending_is_doomed(pending_of(descriptor)) &&
+        !may_have_stored(descriptor, flush))
         return CLOSE_ABANDONS;
     return judge_parting(descriptor, flush);
 }
@@ -105,7 +113,8 @@ static void ask_the_rest(const struct written *written, const struct descriptor 
                          enum verdict verdict)
 {
     const struct pending_version *buffer = pending_of(descriptor);
-    if ((flush->unlocks && written->versions) || (buffer && pending_has_author(buffer, family_process(&flush->family))))
+    if ((flush->unlocks && written->versions) || may_have_stored(descriptor, flush) ||
+        (buffer && pending_has_author(buffer, family_process(&flush->family))))
         (void)answer_to(flush, ASK_KILLED);
     if (verdict == CLOSE_GOES_ON && descriptor->writes && !descriptor->log_checks &&
         answer_to(flush, ASK_STDERR) == ANSWER_NO && buffer)
@@ -116,18 +125,20 @@ static void ask_the_rest(const struct written *written, const struct descriptor 
 
 /* --- FLUSH --- */
 
-static void note_kill(struct descriptor *descriptor, int32_t killed)
+static void note_kill(struct written *written, struct descriptor *descriptor, int32_t killed)
 {
     struct pending_version *buffer = pending_of(descriptor);
     if (is_silent_log(descriptor, killed))
         written_is_log(descriptor);
+    kill_keep_in_step(written, killed);
     for (unsigned i = buffer ? buffer->author_count : 0; i-- > 0;)
         if (buffer->authors[i] == killed || WRITTEN_BUG(KILL_DROPS_ALL))
             buffer->authors[i] = buffer->authors[--buffer->author_count];
 }
 
 /* The kill of the opener stands, however the processes end that it has left behind. */
-static void note_close(struct descriptor *descriptor, const struct flush *flush, enum verdict verdict)
+static void note_close(struct written *written, struct descriptor *descriptor, const struct flush *flush,
+                       enum verdict verdict)
 {
     const int32_t closer = family_process(&flush->family);
     descriptor->log_checks += flush->answers[ASK_STDERR] != ANSWER_UNASKED;
@@ -135,7 +146,9 @@ static void note_close(struct descriptor *descriptor, const struct flush *flush,
         written_is_log(descriptor);
     descriptor->bookmark->is_stream |= flush->answers[ASK_STDOUT] == ANSWER_YES;
     if (flush->answers[ASK_KILLED] == ANSWER_YES)
-        note_kill(descriptor, closer);
+        note_kill(written, descriptor, closer);
+    else if (may_have_stored(descriptor, flush))
+        pending_of(descriptor)->is_spared = true;
     if (verdict == CLOSE_GOES_ON && descriptor->writes)
         return;
     user_enter(descriptor, verdict == CLOSE_FINISHES ? USED_BY_NOBODY : USED_BY_HEIRS);
@@ -161,7 +174,7 @@ enum question written_flush(struct written *written, struct descriptor *descript
     ask_the_rest(written, descriptor, flush, verdict);
     if (flush->open_question != ASK_NOTHING)
         return flush->open_question;
-    note_close(descriptor, flush, verdict);
+    note_close(written, descriptor, flush, verdict);
     visits_wake(written, descriptor->file);
     /* The RELEASE that gives up a flock names no process, and the last one to close may have ended by then. */
     free(descriptor->closer);

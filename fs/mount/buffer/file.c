@@ -111,6 +111,8 @@ void written_free_file(struct written *written, struct written_file *file)
     assert(!file->descriptors && !file->writers && !file->behind && !file->visits);
     while (file->versions)
         pending_discard(written, file->versions, ERR_SESSION_EXPIRED);
+    if (file->locked_prev)
+        DL_DELETE2(written->locked_files, file, locked_prev, locked_next);
     data_unref(file->committed.data);
     free(file);
 }
@@ -295,6 +297,8 @@ void written_move(struct written *written, struct descriptor *descriptor, struct
     }
     remove_descriptor(written, descriptor);
     add_descriptor(to, descriptor);
+    if (descriptor->locks)
+        file_note_lock(written, to);
     descriptor->bookmark->creates = to->committed.state == FILE_UNBORN;
     descriptor->bookmark->dirty = pending_is_dirty(descriptor);
     pending_fail_broken(written, to);

@@ -56,7 +56,7 @@ static void enter_generation(struct written *written, struct descriptor *reader,
     struct bookmark *bookmark = reader->bookmark;
     reader->generation = sight.generation;
     scan_enter(reader, SCAN_NONE);
-    reader->changed_by = bookmark->replaced_by = 0;
+    reader->changed_by = reader->shown_to = bookmark->replaced_by = 0;
     progress_enter(reader, bookmark->progress == PROGRESS_UNREAD ? PROGRESS_UNREAD : PROGRESS_INSIDE);
     bookmark->rewrites = sight.generation == reader->file->generation ? reader->file->committed.rewrites : UINT32_MAX;
     kept_set(written, reader, sight.data, sight.mtime_ns);

@@ -40,7 +40,12 @@
  *
  * 11. A reader that has never read has no scan. A descriptor has a loss exactly if it has an error.
  * 12. A pass has an end exactly if it has written, and only a pass that began with a truncation is TRUNCATED or FILLS.
- * 13. A descriptor that has committed keeps its writes after a kill. */
+ * 13. A descriptor that has committed keeps its writes after a kill.
+ *
+ * Two more invariants are about a history, so the random test of the machine asserts them:
+ * 14. A mapped page is a write of each descriptor that may have stored into it. A kill drops such a page only with a
+ *     rewrite or a new file that had no other writer.
+ * 15. If a process has a change in place to a locked file among its versions, its kill drops all of them or none. */
 #ifndef PACT_WRITTEN_MACHINE_H
 #define PACT_WRITTEN_MACHINE_H
 
@@ -84,6 +89,7 @@ struct descriptor {
     uint64_t read_at;   /* written.counter at its last read, or else at its open */
     int32_t changed_by; /* The other process that has changed the file last since then, or 0. */
     enum scan scan;
+    int32_t shown_to; /* The opener or descendant to which stat(2) has shown a newer content than `kept`, or 0. */
 
     struct written_timer timer;
     struct descriptor *prev, *next;                       /* in the file */
@@ -95,6 +101,12 @@ struct descriptor {
 static inline bool descriptor_is_reader(const struct descriptor *descriptor)
 {
     return descriptor->reads && !descriptor->writes;
+}
+
+/* Only a descriptor that reads and writes can map its file for writing. An unconfirmed one may still move away. */
+static inline bool descriptor_may_store(const struct descriptor *descriptor)
+{
+    return descriptor->reads && descriptor->writes && !descriptor->error && !descriptor->unconfirmed;
 }
 
 enum pending_state { PENDING_EMPTY, PENDING_WRITTEN, PENDING_QUEUED, PENDING_SENT };
@@ -131,7 +143,7 @@ struct pending_version {
     /* The processes that have written it and have not been killed. */
     int32_t authors[LIMIT_AUTHORS];
     unsigned author_count;
-    bool is_spared; /* No kill drops it: another process has read its changes in place, or an author is not known. */
+    bool is_spared; /* No kill drops it, because something else may depend on it, or an author is not known. */
 
     struct stage stage;
     struct data *base; /* The content on which stage.view rests. The reference is owned. */
@@ -171,6 +183,7 @@ struct written_file {
     unsigned writers, behind, visits; /* How many descriptors write, how many are behind, and how many calls wait. */
     bool paged;
     struct pending_version *versions;
+    struct written_file *locked_prev, *locked_next; /* locked_prev is NULL until a lock is requested on the file. */
 };
 
 /* When the processes that share a slot have last taken a lock. The times are values of written.counter. */
@@ -190,6 +203,7 @@ struct written {
     uint64_t bytes, old_bytes;
     uint64_t counter;
     struct pending_version *versions, *to_send;
+    struct written_file *locked_files;
     struct waiter *to_answer;
     struct descriptor *behind, *unreported, *creators;
     unsigned keepers;                     /* How many readers have a version to keep. */

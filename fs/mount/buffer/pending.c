@@ -86,22 +86,6 @@ bool pending_has_author(const struct pending_version *version, int32_t pid)
     return false;
 }
 
-bool pending_outlives_kills(const struct pending_version *version)
-{
-    for (size_t i = 0; i < version->writer_count; i++)
-        if (version->writers[i]->bookmark->keeps_writes)
-            return true;
-    return version->is_spared || pending_is_sealed(version);
-}
-
-bool pending_is_doomed(const struct pending_version *version)
-{
-    for (size_t i = 0; version && i < version->writer_count; i++)
-        if (!version->writers[i]->killed)
-            return false;
-    return version && !version->author_count && !pending_outlives_kills(version);
-}
-
 bool pending_is_alone(const struct pending_version *version, const struct descriptor *descriptor)
 {
     if (version->subject && version->subject != descriptor)
@@ -265,6 +249,7 @@ void pending_seal(struct written *written, struct pending_version *version)
         for (size_t i = 0; i < version->writer_count && version->written_ms; i++)
             if (version->writers[i]->writer)
                 version->writers[i]->bookmark->keeps_writes = version->writers[i]->bookmark->has_committed = true;
+        kill_follow_seal(written, version);
     }
     pending_send_next(written, version->file);
 }
@@ -350,4 +335,10 @@ void descriptor_end_creating(struct written *written, struct descriptor *descrip
     if (descriptor->creator_prev)
         DL_DELETE2(written->creators, descriptor, creator_prev, creator_next);
     descriptor->creator_prev = NULL;
+}
+
+void file_note_lock(struct written *written, struct written_file *file)
+{
+    if (!file->locked_prev)
+        DL_APPEND2(written->locked_files, file, locked_prev, locked_next);
 }

@@ -88,6 +88,23 @@ static bool keeps_old(const struct descriptor *reader)
     return reader->behind_prev || reader_is_older(reader);
 }
 
+/* The opener stands for all users of its reader. A child's stat(2) says nothing about its parent's reads. */
+void written_path_shown(struct written_file *file, const struct family *family)
+{
+    struct descriptor *reader;
+    DL_FOREACH(file->descriptors, reader)
+    {
+        if (keeps_old(reader) && reader->shown_to != reader->opener && family_has(family, reader->opener))
+            reader->shown_to = family_process(family);
+    }
+}
+
+bool written_is_shown(const struct descriptor *descriptor, const struct family *family)
+{
+    return descriptor->shown_to &&
+           (descriptor->shown_to == descriptor->opener || descriptor->shown_to == family_process(family));
+}
+
 bool reader_catch_up(struct written *written, struct descriptor *descriptor, const struct family *family)
 {
     if (!descriptor_is_reader(descriptor))
@@ -98,6 +115,8 @@ bool reader_catch_up(struct written *written, struct descriptor *descriptor, con
         reader_show(written, descriptor, generation_newest(descriptor->file));
     if (keeps_old(descriptor) && must_move_on(written, descriptor, family))
         reader_move_on(written, descriptor);
+    if (!keeps_old(descriptor))
+        descriptor->shown_to = 0;
     return keeps_old(descriptor);
 }
 
@@ -119,15 +138,25 @@ static bool follows_at_end(const struct written *written, struct descriptor *rea
     return reader->generation && content_same_start(reader->kept, generation_newest(reader->file).data, bookmark->size);
 }
 
-static bool moves_on_at(const struct written *written, struct descriptor *reader, const struct family *family,
+/* A server checks the path, and then reads whichever range its client wants. That range may continue the last one. */
+static bool serves_new_version(const struct descriptor *reader, const struct visit *visit, uint64_t offset)
+{
+    const struct bookmark *bookmark = reader->bookmark;
+    const bool continues = bookmark->progress != PROGRESS_UNREAD && !visit->names_offset && !is_seek(bookmark, offset);
+    return !continues && written_is_shown(reader, &visit->family);
+}
+
+static bool moves_on_at(const struct written *written, struct descriptor *reader, const struct visit *visit,
                         uint64_t offset)
 {
     const struct bookmark *bookmark = reader->bookmark;
+    if (serves_new_version(reader, visit, offset))
+        return true;
     if (!offset && (bookmark->has_read_start || bookmark->progress == PROGRESS_TOLD))
         return true;
     if (is_seek(bookmark, offset) && written->locked_at > reader->read_at)
         return true;
-    return offset >= bookmark->size && follows_at_end(written, reader, family);
+    return offset >= bookmark->size && follows_at_end(written, reader, &visit->family);
 }
 
 /* --- reading --- */
@@ -204,7 +233,7 @@ int written_read(struct written *written, struct descriptor *descriptor, struct 
     }
     if (is_seek(descriptor->bookmark, offset))
         reader_end_scan(written, descriptor);
-    if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, family, offset)) {
+    if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, visit, offset)) {
         /* After a wait, the newest version may no longer begin with the bytes that the reader has got. */
         visit->kind = VISIT_LOOKS;
         if (offset && reader_must_wait(written, descriptor, visit))
@@ -220,13 +249,23 @@ int written_read(struct written *written, struct descriptor *descriptor, struct 
     return ERR_OK;
 }
 
+/* The kernel reads ahead in whole pages, so the offset of a fill shows no seek. A copy that follows a read(2) of a
+ * header asks for the first page too, but does not start again. */
+static bool copy_moves_on(const struct written *written, const struct descriptor *reader, const struct family *family,
+                          uint64_t offset)
+{
+    if (reader->bookmark->progress == PROGRESS_TOLD || written_is_shown(reader, family))
+        return true;
+    return !offset && (reader->paged || reader_has_named(written, reader, family));
+}
+
 static int fill_for_reader(struct written *written, struct descriptor *reader, const struct family *family,
                            uint64_t offset, bool maps)
 {
     struct bookmark *bookmark = reader->bookmark;
     reader_end_scan(written, reader);
     if (reader_catch_up(written, reader, family)) {
-        if (!maps && bookmark->progress != PROGRESS_TOLD && (offset || !reader_has_named(written, reader, family)))
+        if (!maps && !copy_moves_on(written, reader, family, offset))
             return ERR_SESSION_EXPIRED;
         reader_move_on(written, reader);
     }
@@ -240,14 +279,16 @@ int written_fill(struct written *written, struct descriptor *descriptor, const s
                  bool maps, struct data **data)
 {
     struct pending_version *buffer = pending_of(descriptor);
-    descriptor->paged = descriptor->file->paged = true;
+    descriptor->file->paged = true;
     if (buffer) {
         buffer->mapped = true;
         visits_wake(written, descriptor->file);
     }
     const int code =
         descriptor_is_reader(descriptor) ? fill_for_reader(written, descriptor, family, offset, maps) : ERR_OK;
-    if (code == ERR_OK)
-        *data = read_newest(descriptor, family);
-    return code;
+    if (code != ERR_OK)
+        return code;
+    descriptor->paged = true;
+    *data = read_newest(descriptor, family);
+    return ERR_OK;
 }

@@ -78,6 +78,8 @@ static void note_written(struct written *written, struct descriptor *descriptor,
     note_writer(written, descriptor, actor);
     note_change(buffer, actor);
     add_author(buffer, descriptor, actor);
+    if (actor->is_page)
+        kill_share_page(buffer);
     descriptor->bookmark->dirty = true;
     if (buffer->state != PENDING_WRITTEN) {
         pending_enter(written, buffer, PENDING_WRITTEN);

@@ -196,6 +196,7 @@ struct visit {
     bool may_wait; /* It is false for a call that holds a lock of the kernel which a writer may need. */
     int32_t thread;
     struct family family;
+    bool names_offset; /* The call is a read at an offset of its own, as pread(2) is. See written_is_shown. */
     uint64_t began_ms; /* When the call first had to wait, or 0. */
     uint64_t leaves_ms;
     struct written_file *file; /* NULL unless it is queued. */
@@ -382,9 +383,14 @@ struct waiter *written_next_answer(struct written *written); /* Returns NULL if 
 int written_read(struct written *written, struct descriptor *descriptor, struct visit *visit, uint64_t offset,
                  size_t len, struct data **data);
 /* Works like written_read for the kernel's pages, which all descriptors share. They never get an old generation: a
- * descriptor that keeps one gets ERR_SESSION_EXPIRED, unless it `maps` the file and so moves on. */
+ * descriptor that keeps one gets ERR_SESSION_EXPIRED, unless it moves on. It always does if it `maps` the file. */
 int written_fill(struct written *written, struct descriptor *descriptor, const struct family *family, uint64_t offset,
                  bool maps, struct data **data);
+/* Tells that stat(2) of a path has shown the newest version to the family's process. */
+void written_path_shown(struct written_file *file, const struct family *family);
+/* Returns whether the descriptor keeps a content that the caller knows to be old. A seek or a copy then moves the
+ * descriptor on. Only then does a read need visit.names_offset. */
+bool written_is_shown(const struct descriptor *descriptor, const struct family *family);
 /* Tells that the family's process has taken a lock. If that is not `certain`, it has made a name, which may be one. */
 void written_locked(struct written *written, const struct family *family, bool certain);
 

@@ -11,6 +11,7 @@
 #include "fs/mount/buffer/carry.h"
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/losses.h"
+#include "fs/mount/files/mappings.h"
 #include "fs/mount/processes/inquiry.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -24,16 +25,19 @@ struct files {
     struct mutex lock;
     pthread_cond_t released; /* A RELEASE may have dropped a buffer. */
     struct written *written;
-    struct file *table, *closing;
+    struct file *table, *closing, *mapped;
     struct unnamed_room unnamed;
     uint64_t wakes_ms;                /* When the thread of writeback.h calls files_tick next. */
     _Atomic int64_t leader_ahead_ns;  /* How far the leader's clock is ahead of this host's. */
     _Atomic bool has_compared_clocks; /* Until then leader_ahead_ns is only a lower bound. */
 };
 
-static void log_loss(void *arg, const struct written_loss *loss)
+/* A kill drops only what nothing depends on. */
+static void note_loss(void *arg, const struct written_loss *loss)
 {
     losses_log(arg, loss);
+    if (loss->cause != LOSS_BY_KILL)
+        mappings_note_loss(arg, loss->file);
 }
 
 static void forget_loss(void *arg, void *owner)
@@ -48,7 +52,7 @@ struct files *files_new(struct mount *mount, uint32_t commit_ms)
     mutex_init(&files->lock, RANK_FILES);
     condition_init(&files->released);
     const struct written_hooks hooks = {
-        .is_reaped = inquire_reaped, .lost = log_loss, .rewritten = forget_loss, .arg = mount};
+        .is_reaped = inquire_reaped, .lost = note_loss, .rewritten = forget_loss, .arg = mount};
     files->written = written_new(commit_ms ? commit_ms : DEFAULT_COMMIT_MS, hooks);
     files->wakes_ms = UINT64_MAX;
     files->leader_ahead_ns = LEADER_AHEAD_UNKNOWN_NS;
@@ -90,6 +94,11 @@ void files_unlock(struct mount *mount)
 struct written *files_machine(struct mount *mount)
 {
     return mount->files->written;
+}
+
+struct file **files_mapped(struct mount *mount)
+{
+    return &mount->files->mapped;
 }
 
 struct unnamed_room *files_unnamed_room(struct mount *mount)
@@ -163,6 +172,11 @@ struct file *files_find(struct mount *mount, fuse_ino_t ino)
     return find_open(mount->files, ino);
 }
 
+struct file *files_next(struct mount *mount, const struct file *after)
+{
+    return after ? after->hh.next : mount->files->table;
+}
+
 void files_put(struct mount *mount, struct file *file)
 {
     struct files *files = mount->files;
@@ -172,6 +186,7 @@ void files_put(struct mount *mount, struct file *file)
     if (facts.state == FILE_REMOVED) /* An O_PATH descriptor may open it again. */
         inodes_set_data(mount->inodes, file->ino, facts.data);
     files_set_closing(mount, file, false);
+    mappings_forget(mount, file);
     unnamed_room_count(&files->unnamed, file, 0);
     if (facts.state != FILE_TEXT)
         HASH_DEL(files->table, file);
@@ -211,6 +226,16 @@ static void set_committed(struct files *files, struct file *file, struct committ
         file->written = written_new_file(files->written, file, now);
     if (is_unnamed(file) != was_unnamed)
         unnamed_room_count(&files->unnamed, file, was_unnamed ? 0 : data_size(written_file_facts(file->written).data));
+}
+
+static void note_directory(struct file *file, const struct state *state)
+{
+    const struct node *node = state_node(state, file->id);
+    struct node_stat stat;
+    if (!node)
+        return;
+    node_stat(node, &stat);
+    file->directory = stat.parent;
 }
 
 /* The tree knows the time of its last entry only. For an earlier commit, the file's ctime has to do. */
@@ -277,6 +302,8 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
             HASH_ADD(hh, mount->files->table, ino, sizeof file->ino, file);
     }
     file->handles++;
+    if (!is_text)
+        note_directory(file, state);
     set_committed(mount->files, file, is_text ? given : dated_file(mount->files, state, id, given));
     files_unlock(mount);
     client_unlock(mount->client);
@@ -291,6 +318,7 @@ static void follow_file(struct mount *mount, const struct state *state, struct f
         return;
     struct committed now = dated_file(mount->files, state, file->id, missing);
     now.put = put;
+    note_directory(file, state);
     set_committed(mount->files, file, now);
 }
 

@@ -18,6 +18,8 @@ struct file {
     struct written_file *written;
     fuse_ino_t ino;
     uint64_t id; /* The znode that has the file's data. */
+    /* The znode's parent at its last open or change. It stays when the znode loses its name, and is 0 for a text. */
+    uint64_t directory;
     unsigned handles;
     pid_t looked_up_by; /* The thread of the last lookup, until its next GETATTR. */
     /* If a close has left a commit to the RELEASE, calls that depend on it wait until this time (clock.h). Else 0. */
@@ -25,7 +27,8 @@ struct file {
     struct file *closing_prev, *closing_next;
     uint64_t unnamed_bytes; /* What it counts for in unnamed_room.h. */
     struct file *unnamed_prev, *unnamed_next;
-    UT_hash_handle hh; /* A FILE_TEXT is in no table. */
+    struct file *mapped_prev, *mapped_next; /* mapped_prev is NULL unless mappings.h knows of a mapping. */
+    UT_hash_handle hh;                      /* A FILE_TEXT is in no table. */
 };
 
 struct files *files_new(struct mount *mount, uint32_t commit_ms); /* 0 means DEFAULT_COMMIT_MS. */
@@ -50,7 +53,10 @@ struct actor actor_now(struct author author);
 
 /* These need the lock. files_find returns NULL if the inode is not open. */
 struct file *files_find(struct mount *mount, fuse_ino_t ino);
+/* Walks the open files that have an inode of their own. NULL is before the first, and after the last. */
+struct file *files_next(struct mount *mount, const struct file *after);
 struct written *files_machine(struct mount *mount);
+struct file **files_mapped(struct mount *mount); /* Returns the head of the list of mappings.h. */
 struct unnamed_room *files_unnamed_room(struct mount *mount);
 void files_put(struct mount *mount, struct file *file); /* Gives up one count of `handles`. */
 /* Locks the files, and returns the open file with one more count. Returns NULL, without the lock, if the inode is not

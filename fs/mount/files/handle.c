@@ -10,6 +10,7 @@
 #include "fs/mount/cache/inode_last.h"
 #include "fs/mount/files/listing.h"
 #include "fs/mount/files/losses.h"
+#include "fs/mount/files/mappings.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
 
@@ -146,6 +147,7 @@ int handle_open(struct handle *handle, struct data *data, struct visit *visit)
     if (code != ERR_OK)
         *mode = (struct open_mode){0};
     handle->descriptor = written_open(written, file, handle, &handle->left->bookmark, mode, handle->author);
+    mappings_note_open(handle);
     files_unlock(mount);
     return code;
 }
@@ -179,6 +181,13 @@ void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set)
 bool handle_is_marked(const struct handle *handle, enum handover_handle_bit bit)
 {
     return atomic_load(&handle->left->bits) & bit;
+}
+
+/* The parts of one large write end in any order, so a success does not clear the mark. */
+void handle_note_write(struct handle *handle, int code)
+{
+    if (code != ERR_OK)
+        handle_mark(handle, HANDOVER_WRITE_REFUSED, true);
 }
 
 struct handle *handle_lock(struct mount *mount, uint64_t fh)
@@ -288,6 +297,7 @@ bool handle_move(struct handle *handle, uint64_t id)
         handle->file = to;
         handle->left->ino = handle->ino = to->ino;
         handle->id = id;
+        mappings_note_open(handle);
     } else {
         files_put(mount, to);
     }
@@ -368,6 +378,8 @@ static void restore_handle(struct mount *mount, struct handover_handle *left, bo
         (struct open_mode){.opener = left->tgid, .reads = bits & HANDOVER_READS, .writes = bits & HANDOVER_WRITES};
     handle->descriptor = written_restore(files_lock(mount), handle->file->written, handle, &left->bookmark,
                                          &handle->mode, session_lives);
+    if (bits & HANDOVER_LOCKED)
+        written_locks(files_machine(mount), handle->descriptor);
     files_unlock(mount);
 }
 

@@ -47,6 +47,7 @@ struct handle {
     /* The thread of the last write(2) or O_TRUNC. Once that call has ended, the kernel has invalidated its cached size
      * and times. 0 if there is none, or if a mapped page was written since. */
     pid_t voider;
+    uint64_t append_offset; /* If the last write was an append, the size that the kernel knew then. Otherwise 0. */
 };
 
 struct handles;
@@ -96,6 +97,8 @@ void handle_drop(struct handle *handle);
 /* Sets or clears a bit in the handover, for the next worker. */
 void handle_mark(struct handle *handle, enum handover_handle_bit bit, bool set);
 bool handle_is_marked(const struct handle *handle, enum handover_handle_bit bit);
+/* Notes the result of a write before its reply, for the truncation that may follow. The handle need not be locked. */
+void handle_note_write(struct handle *handle, int code);
 /* Notes that a lock held through the handle was lost with its session. */
 void handle_lose_lock(struct handle *handle);
 /* Adds a handle without a file for a record of the previous worker. */
@@ -116,7 +119,7 @@ void handles_forget(struct mount *mount, uint64_t opener);
 bool handle_has_data(const struct handle *handle);
 bool handle_file_has_no_name(const struct handle *handle);
 bool handle_file_is_paged(const struct handle *handle);
-/* Returns whether the handle's content or lock was lost with a worker or a session. */
+/* Returns whether the handle's content or lock was lost with a worker or a session, or mappings.h has stopped it. */
 bool handle_lost(const struct handle *handle);
 /* Returns whether the ensemble's limit for files allows a file to go from one size to another. */
 bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after);

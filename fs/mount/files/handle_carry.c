@@ -36,6 +36,12 @@ struct carried_claim {
     uint64_t fh, claim;
 };
 
+/* A reader whose user has seen a newer version by stat(2). Without this record, the reader needs another stat(2). */
+struct carried_shown {
+    uint64_t fh;
+    int32_t shown_to;
+};
+
 struct handle_walk {
     struct mount *mount;
     struct checkpoint *checkpoint;
@@ -101,6 +107,9 @@ static void export_handle(const struct handle *handle, struct checkpoint *checkp
     const struct carried_claim claim = {handle->fh, atomic_load(&handle->claim)};
     if (claim.claim && file_has_no_name(written_file_facts(handle->file->written).state))
         checkpoint_put(checkpoint_section(checkpoint, SECTION_CLAIMS), &claim, sizeof claim);
+    const struct carried_shown shown = {handle->fh, written_export_shown(handle->descriptor)};
+    if (shown.shown_to)
+        checkpoint_put(checkpoint_section(checkpoint, SECTION_SHOWN), &shown, sizeof shown);
 }
 
 static void export_open_file(const struct file *file, struct checkpoint *checkpoint)
@@ -230,6 +239,19 @@ static void import_claims(struct mount *mount, struct checkpoint *checkpoint)
     }
 }
 
+static void import_shown(struct mount *mount, struct checkpoint *checkpoint)
+{
+    struct checkpoint *section = checkpoint_section(checkpoint, SECTION_SHOWN);
+    for (struct carried_shown record; checkpoint_next(section, &record, sizeof record);) {
+        struct handle *handle = handle_lock(mount, record.fh);
+        assert(handle);
+        files_lock(mount);
+        written_import_shown(handle->descriptor, record.shown_to);
+        files_unlock(mount);
+        handle_unlock(handle);
+    }
+}
+
 void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives)
 {
     struct handle_import import = {.mount = mount, .checkpoint = checkpoint, .session_lives = session_lives};
@@ -254,4 +276,5 @@ void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool ses
     files_unlock(mount);
     files_changed(mount, NULL);
     import_claims(mount, checkpoint);
+    import_shown(mount, checkpoint);
 }

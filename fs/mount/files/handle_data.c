@@ -1,6 +1,7 @@
 /* Checks the changes that are made through a handle, and passes them to the state machine. */
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/losses.h"
+#include "fs/mount/files/mappings.h"
 #include "fs/mount/processes/author.h"
 #include "fs/mount/processes/fence.h"
 #include "proto/base/number.h"
@@ -101,7 +102,7 @@ bool file_size_fits(struct mount *mount, uint64_t before, uint64_t after)
 
 bool handle_lost(const struct handle *handle)
 {
-    return handle->orphaned || atomic_load(&handle->lock_lost);
+    return handle->orphaned || atomic_load(&handle->lock_lost) || handle_is_marked(handle, HANDOVER_STOPPED);
 }
 
 /* A change without bytes sets the size. */
@@ -152,6 +153,8 @@ int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit)
     int code =
         is_fenced ? ERR_SESSION_EXPIRED : handle_may_write(handle, size, edit.offset + edit.data.len, edit.data.len);
     struct written *written = files_lock(handle->mount);
+    if (!req)
+        mappings_note_page(handle);
     if (code == ERR_OK)
         code = written_report_by_write(written, descriptor);
     if (code == ERR_OK)
@@ -160,8 +163,10 @@ int handle_edit(struct handle *handle, fuse_req_t req, struct edit edit)
                                         : written_resize(written, descriptor, &actor, edit.offset);
     if (code != ERR_OK && edit.kind == EDIT_PUT)
         written_refused(written, descriptor, code);
-    if (code != ERR_OK && !req) /* The program has stored these bytes long ago. */
+    if (code != ERR_OK && !req) { /* The program has stored these bytes long ago. */
         losses_log(handle->mount, &(struct written_loss){handle->file, actor.author, edit.data.len, code});
+        mappings_note_loss(handle->mount, handle->file);
+    }
     files_unlock(handle->mount);
     return code;
 }

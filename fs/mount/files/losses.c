@@ -40,7 +40,8 @@ void losses_free(struct losses *losses)
 struct loss_line {
     struct alarm alarm; /* It comes first, so that a pointer to it can be cast to the line. */
     struct mount *mount;
-    struct written_loss loss; /* Its file must not be used. */
+    int priority;
+    char *text; /* What follows the path. It is owned. */
     uint64_t id, parent;
     char name[LIMIT_NAME_BYTES + 1];
 };
@@ -86,18 +87,11 @@ static const char *cause_text(int cause)
 static void print_loss(struct alarm *alarm, bool stopping)
 {
     struct loss_line *line = (struct loss_line *)alarm;
-    const struct written_loss *loss = &line->loss;
-    const struct author *author = &loss->author;
     char *path = lost_path(line, !stopping);
-    char *writer = author->pid && author->pid != AUTHOR_PID_UNKNOWN
-                       ? mem_format("%s (pid %" PRIu32 ", uid %" PRIu32 ")", author->command, author->pid, author->uid)
-                       : mem_text("an unknown process");
     const size_t cut = strlen(path) > SHOWN_PATH_BYTES ? strlen(path) - SHOWN_PATH_BYTES : 0;
-    const bool is_certain = loss->cause != ERR_OUTCOME_UNKNOWN && loss->cause != LOSS_BY_CRASH;
-    log_at(loss->cause == LOSS_BY_KILL ? LOG_WARNING : LOG_ERR, "%s%s: a write of %" PRIu64 " bytes by %s %s lost: %s",
-           cut ? "..." : "", path + cut, loss->bytes, writer, is_certain ? "is" : "may be", cause_text(loss->cause));
-    free(writer);
+    log_at(line->priority, "%s%s: %s", cut ? "..." : "", path + cut, line->text);
     free(path);
+    free(line->text);
     free(line);
 }
 
@@ -127,14 +121,11 @@ static bool take_line(struct mount *mount)
     return false;
 }
 
-void losses_log(struct mount *mount, const struct written_loss *loss)
+/* Takes over the text. */
+static void log_about(struct mount *mount, const struct file *file, int priority, char *text)
 {
-    const struct file *file = loss->file;
-    atomic_fetch_add(&mount->losses->buffers, 1);
-    atomic_fetch_add(&mount->losses->bytes, loss->bytes);
-    if (!take_line(mount))
-        return;
-    struct loss_line line = {.alarm.ring = print_loss, .mount = mount, .loss = *loss};
+    struct loss_line line = {.alarm.ring = print_loss, .mount = mount, .priority = priority};
+    line.text = text;
     if (control_is(file->ino)) {
         line.parent = file->id;
         memcpy(line.name, CONTROL_NAME, sizeof CONTROL_NAME);
@@ -143,6 +134,31 @@ void losses_log(struct mount *mount, const struct written_loss *loss)
         line.parent = inodes_found_as(mount->inodes, file->id, line.name);
     }
     writeback_set_alarm(mount->writeback, mem_copy(&line, sizeof line));
+}
+
+void losses_log(struct mount *mount, const struct written_loss *loss)
+{
+    const struct author *author = &loss->author;
+    atomic_fetch_add(&mount->losses->buffers, 1);
+    atomic_fetch_add(&mount->losses->bytes, loss->bytes);
+    if (!take_line(mount))
+        return;
+    char *writer = author->pid && author->pid != AUTHOR_PID_UNKNOWN
+                       ? mem_format("%s (pid %" PRIu32 ", uid %" PRIu32 ")", author->command, author->pid, author->uid)
+                       : mem_text("an unknown process");
+    const bool is_certain = loss->cause != ERR_OUTCOME_UNKNOWN && loss->cause != LOSS_BY_CRASH;
+    log_about(mount, loss->file, loss->cause == LOSS_BY_KILL ? LOG_WARNING : LOG_ERR,
+              mem_format("a write of %" PRIu64 " bytes by %s %s lost: %s", loss->bytes, writer,
+                         is_certain ? "is" : "may be", cause_text(loss->cause)));
+    free(writer);
+}
+
+void losses_log_stop(struct mount *mount, const struct file *mapped, const char *users)
+{
+    log_about(mount, mapped, LOG_ERR,
+              mem_format("the processes that map this file cannot write or lock in its directory after a lost write, "
+                         "until all of them have closed the file; they must reconnect or restart%s",
+                         users));
 }
 
 struct loss_totals losses_totals(const struct losses *losses)

@@ -14,6 +14,9 @@ void losses_free(struct losses *losses); /* The thread of writeback.h must be st
 /* Counts a loss, and has it logged soon. Beyond LIMIT_LOSS_LINES, the log gives only the number of further losses. */
 void losses_log(struct mount *mount, const struct written_loss *loss);
 
+/* Has it logged soon that mappings.h has stopped the users of a file. `users` is the end of that line. */
+void losses_log_stop(struct mount *mount, const struct file *mapped, const char *users);
+
 struct loss_totals {
     uint64_t buffers, bytes;
 };

@@ -24,10 +24,17 @@ static struct call *edit_call(fuse_req_t req, const struct edit_request *request
 
 static void finish_edit_step(struct call *call, const struct result *result)
 {
-    if (result->code == ERR_OK)
+    const struct edit_request *request = call->copy;
+    if (result->code == ERR_OK) {
         edit_request_run(call->req, call->copy);
-    else
-        reply_code(call->req, result->code);
+        return;
+    }
+    struct handle *handle = request->edit.data.len ? handle_lock(call->mount, request->fi.fh) : NULL;
+    if (handle) {
+        handle_note_write(handle, result->code);
+        handle_unlock(handle);
+    }
+    reply_code(call->req, result->code);
 }
 
 /* --- the content --- */
@@ -135,6 +142,10 @@ void edit_request_run(fuse_req_t req, struct edit_request *request)
         handle_unlock(handle);
         fuse_reply_write(req, request->edit.data.len);
         return;
+    }
+    if (request->edit.data.len && !request->fi.writepage) {
+        handle->append_offset = request->edit.kind == EDIT_APPEND ? request->edit.offset : 0;
+        handle_mark(handle, HANDOVER_WRITE_REFUSED, false);
     }
     const enum pause_span span = span_of_edit(handle->mount, request);
     if (!request->fi.writepage && pause_is_due_for(req, handle, span)) {

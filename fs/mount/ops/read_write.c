@@ -7,6 +7,7 @@
 #include "fs/mount/cache/inode.h"
 #include "fs/mount/control/control.h"
 #include "fs/mount/events/ghost.h"
+#include "fs/mount/files/mappings.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
 #include "fs/mount/ops/edit_request.h"
@@ -30,6 +31,7 @@ static struct handle *handle_at(fuse_req_t req, const struct fuse_file_info *fi,
 static int fill_pages(struct handle *handle, struct family *family, uint64_t offset, bool maps, struct data **data)
 {
     const int code = written_fill(handle_enter(handle, family), handle->descriptor, family, offset, maps, data);
+    mappings_note_page(handle);
     files_unlock(handle->mount);
     return code;
 }
@@ -47,12 +49,20 @@ static int page_version(struct handle *handle, uint64_t offset, size_t len, stru
     return maps ? fill_pages(handle, &visit->family, offset, true, data) : code;
 }
 
-/* Gets the data that answers a read(2). */
+/* Gets the data that answers a read(2). A stopped descriptor would be read at the offsets of a wrong index. */
 static int read_version(struct handle *handle, uint64_t offset, size_t len, struct visit *visit, struct data **data)
 {
     struct mount *mount = handle->mount;
+    if (handle_is_marked(handle, HANDOVER_STOPPED))
+        return ERR_SESSION_EXPIRED;
     cache_begin_read(mount->cache);
-    const int code = written_read(handle_enter(handle, &visit->family), handle->descriptor, visit, offset, len, data);
+    struct written *written = handle_enter(handle, &visit->family);
+    if (written_is_shown(handle->descriptor, &visit->family)) {
+        files_unlock(mount);
+        visit->names_offset = inquire_names_offset(visit->thread) == ANSWER_YES;
+        files_lock(mount);
+    }
+    const int code = written_read(written, handle->descriptor, visit, offset, len, data);
     files_unlock(mount);
     cache_end_read(mount->cache);
     return code;
@@ -180,6 +190,8 @@ static void write_in_place(struct handle *handle, fuse_req_t req, const struct f
         commit_write(handle, req, bytes.len);
         return;
     }
+    if (!fi->writepage)
+        handle_note_write(handle, code);
     handle_unlock(handle);
     commits_run(mount_of(req));
     reply_written(req, code, bytes.len);

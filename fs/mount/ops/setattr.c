@@ -23,6 +23,7 @@
 #include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
+#include "fs/mount/processes/inquiry.h"
 
 /* Extracts the attribute changes from the kernel's request. */
 static struct op_set_attr attributes(uint64_t id, const struct stat *attr, int to_set)
@@ -335,11 +336,39 @@ static void make_resize(fuse_req_t req, struct handle *handle, const struct edit
         reply_attr_unchanged(req, ino);
 }
 
+/* If an asynchronous write beyond the end fails, the kernel cuts the file to the size that it knows. No program has
+ * asked for that, and it would remove what other hosts have appended. Of a hidden caller, the mount ignores only a
+ * truncation that changes nothing as far as that caller knows. */
+static bool is_kernels_cut(fuse_req_t req, uint64_t fh, uint64_t size)
+{
+    struct handle *handle = handle_lock(mount_of(req), fh);
+    if (!handle)
+        return false;
+    bool is_cut = handle_is_marked(handle, HANDOVER_WRITE_REFUSED);
+    if (is_cut) {
+        const enum answer is_asynchronous = inquire_asynchronous(fuse_req_ctx(req)->pid);
+        handle_mark(handle, HANDOVER_WRITE_REFUSED, false);
+        files_lock(handle->mount);
+        const bool is_end = size == written_size(handle->descriptor);
+        files_unlock(handle->mount);
+        if (is_asynchronous == ANSWER_UNKNOWN)
+            is_cut = is_end || (size && size == handle->append_offset);
+        else
+            is_cut = is_asynchronous == ANSWER_YES;
+    }
+    handle_unlock(handle);
+    return is_cut;
+}
+
 void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set, struct fuse_file_info *fi)
 {
     struct mount *mount = mount_of(req);
     const enum retry retry = retry_take(req, znode_of(mount, ino));
     files_wait_dropping(mount->files, ino);
+    if (fi && (to_set & FUSE_SET_ATTR_SIZE) && is_kernels_cut(req, fi->fh, (uint64_t)attr->st_size)) {
+        reply_attr_unchanged(req, ino);
+        return;
+    }
     if (fi && (to_set & FUSE_SET_ATTR_SIZE)) {
         struct edit_request request = {.fi = *fi,
                                        .edit = {.kind = EDIT_TRUNCATE, .offset = (uint64_t)attr->st_size},

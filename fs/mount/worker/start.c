@@ -37,6 +37,7 @@
 #include "fs/mount/files/file.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/losses.h"
+#include "fs/mount/files/mappings.h"
 #include "fs/mount/files/origin.h"
 #include "fs/mount/files/route.h"
 #include "fs/mount/files/stale_opens.h"
@@ -334,6 +335,7 @@ static void take_over(struct mount *mount, uint64_t session, struct checkpoint *
         fence_restore(mount);
         locks_restore(mount->locks);
     }
+    mappings_restore(mount, !checkpoint);
     owners_restore(mount);
     if (!lives) {
         fence_previous(mount);

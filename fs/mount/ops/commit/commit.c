@@ -296,6 +296,7 @@ void commit_through(struct call *call, uint64_t fh)
 static void finish_synced_write(struct call *call, const struct result *result)
 {
     const size_t *len = call->copy;
+    handle_note_write(call->handle, result->code);
     reply_written(call->req, result->code, *len);
 }
 
@@ -306,6 +307,7 @@ void commit_write(struct handle *handle, fuse_req_t req, size_t len)
 
 static void finish_append(struct call *call, const struct result *result)
 {
+    handle_note_write(call->handle, result->code);
     reply_written(call->req, result->code, call->waiter.append.len);
 }
 

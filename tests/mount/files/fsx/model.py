@@ -8,6 +8,7 @@ There is no clock, so the mounts need a commit interval that never passes. Each 
 A process is a pair of its host and a number, and stands for its children too."""
 import copy
 from dataclasses import dataclass, field
+from mmap import PAGESIZE
 from os import O_ACCMODE, O_APPEND, O_RDONLY, O_SYNC, O_TRUNC, O_WRONLY
 
 EMPTY = (0, None)  # An edit is (offset, data) for a write, and (size, None) for a truncation.
@@ -28,6 +29,8 @@ class File:
     mode: int = NEW_MODE
     creator: tuple = None  # It is set until the first commit. Until then, only the creator's host has the name.
     commits: int = 0  # in the present step
+    locked_on: frozenset = frozenset()  # the hosts on which a lock was taken on it
+    copied_on: frozenset = frozenset()  # the hosts that have copied its pages
     undefined: bool = False  # The file was removed while it had a writer, and each host has its own content.
 
 
@@ -43,6 +46,7 @@ class Buffer:
     paged: bool = False  # A writer has copied the file through the kernel's pages, which all processes of the host share.
     by_open: bool = False  # An open has emptied or created the file.
     is_read: bool = False  # Another process may have read it.
+    in_step: bool = False  # One of its writers has changed a locked file in place, and has had a commit meanwhile.
     removes: bytes = None  # It is a bare truncation of this content.
 
     def empties(self):
@@ -66,6 +70,8 @@ class Descriptor:
     named: bool = False  # Its process has made a name, which may be a lock, since the last read.
     at_end: bool = False  # Its last read reached the end, so fstat may show the newest version, as pollers need.
     told: bool = False  # fstat has done so.
+    shown: bool = False  # stat has shown the newest version to its process, or to a child.
+    paged: bool = False  # It has copied a page.
     locked: bool = False  # Some process on its host has made a name or taken a lock since the last read.
     began: int = None  # where the last read began
     position: int = None  # where the last read ended
@@ -150,6 +156,10 @@ class World:
     def is_rewritten(self, process, file):
         return any(buffer.empties() for buffer in self.on_host(process, file))
 
+    def changes_locked_file(self, process):
+        return any(process in each.writers and each.edits and not each.empties() and process[0] in self.files[each.file].locked_on
+                   for each in self.buffers)
+
     def is_buffered(self, buffer):
         return any(each is buffer for each in self.buffers)
 
@@ -162,6 +172,9 @@ class World:
         """Rule 2: the edits are applied to the committed content as one change."""
         if not self.is_buffered(buffer):
             return
+        for process in filter(self.changes_locked_file, buffer.writers):
+            for other in self.buffers:
+                other.in_step |= process in other.writers
         self.drop(buffer)
         file = self.files[buffer.file]
         self.change(buffer.file, buffer.edits, buffer.writers)
@@ -233,7 +246,7 @@ class World:
     def buffer_for(self, process, file, empties):
         """Rule 1. Changes in place that a kill of the rewriter must not undo may be committed first (rule 8)."""
         self.commit_some([each for each in self.on_host(process, file)
-                          if empties and not each.empties() and (each.is_read or process not in each.writers)])
+                          if empties and not each.empties() and (each.is_read or each.in_step or process not in each.writers)])
         if not self.on_host(process, file):
             self.buffers.append(Buffer(file, frozenset({process})))
         buffer, = self.on_host(process, file)
@@ -364,11 +377,12 @@ class World:
     def kill(self, process):
         """Rule 8: the writes are discarded, unless an earlier write of their descriptor has been committed.
 
-        Changes in place stay if another process has read them, and a new file stays after a rename."""
-        for buffer in [each for each in self.buffers if process in each.writers]:
+        Changes in place stay if another process has read them, and a new file stays after a rename. A process that changes a
+        locked file in place keeps all of its buffers if it keeps one. A child may have stored into pages."""
+        for buffer in 2 * [each for each in self.buffers if process in each.writers]:
             writers = [each for each in self.opened(buffer.file, process) if each.writable()]
             logs = [each.is_log for each in writers]
-            may_stay = any(logs) or buffer.is_read or any(each.renamed for each in writers)
+            may_stay = any(logs) or buffer.is_read or buffer.in_step or buffer.paged or any(each.renamed for each in writers)
             if may_stay and (all(logs) or self.may()):
                 self.commit(buffer)
         for buffer in [each for each in self.buffers if process in each.writers]:
@@ -397,6 +411,7 @@ class World:
 
     def lock_and_unlock(self, process, slot):
         self.take_lock(process)
+        self.files[self.descriptors[process, slot].file].locked_on |= {process[0]}
         self.announce_file(process, self.descriptors[process, slot].file)
 
     def announce_file(self, process, file):
@@ -436,6 +451,7 @@ class World:
 
     def move_on(self, descriptor):
         descriptor.versions, descriptor.replaced = (self.newest(descriptor.process, descriptor.file),), False
+        descriptor.shown = False
 
     def note_versions(self):
         """Rule 1: only a read-only descriptor keeps anything. To fill an empty file is also to append to it."""
@@ -464,8 +480,8 @@ class World:
     def may_move(self, descriptor):
         """Notes a use of the descriptor. Returns whether the rules allow either the kept version or the newest."""
         was_used, descriptor.used = descriptor.used, True
-        return not was_used or b'' in descriptor.versions or descriptor.ends or descriptor.named or descriptor.told or self.own(
-            descriptor.process, descriptor.file)
+        return not was_used or b'' in descriptor.versions or descriptor.ends or descriptor.named or descriptor.told or \
+            descriptor.shown or self.own(descriptor.process, descriptor.file)
 
     def version_for(self, descriptor, offset):
         """Rule 6. After a change in place, only a pass from offset 0 may still get the old bytes."""
@@ -503,8 +519,12 @@ class World:
         descriptor = self.descriptors[process, slot]
         for buffer in self.on_host(process, descriptor.file):
             buffer.paged |= descriptor.writable() or process in buffer.writers
+        self.files[descriptor.file].copied_on |= {process[0]}
         if descriptor.replaced and self.may():
             return ERROR
+        if descriptor.replaced and descriptor.paged and offset < PAGESIZE and self.may():
+            self.move_on(descriptor)
+        descriptor.paged = True
         unnoticed = copy.copy(descriptor)
         if descriptor.replaced and offset == 0 and descriptor.read_start and self.may():
             descriptor.read_start = False
@@ -515,9 +535,12 @@ class World:
 
     def fstat(self, process, slot):
         descriptor = self.descriptors[process, slot]
-        descriptor.told = descriptor.at_end
+        may_have_copied = descriptor.position is None and process[0] in self.files[descriptor.file].copied_on
+        descriptor.told = descriptor.at_end or may_have_copied
         may_move = self.may_move(descriptor)
         content = self.newest(process, descriptor.file)
+        if descriptor.paged and self.may():
+            return len(content)
         if descriptor.replaced and not (may_move and self.may()):
             content = self.one_of(*descriptor.versions)
         elif descriptor.replaced and self.may():
@@ -525,6 +548,8 @@ class World:
         return len(content)
 
     def stat(self, process, name):
+        for descriptor in self.opened(self.names[name], process):
+            descriptor.shown |= descriptor.replaced
         return len(self.newest(process, self.names[name]))
 
     def cat(self, process, name):

@@ -10,6 +10,7 @@ import traceback
 # Each of these modules adds its cases to CASES.
 import cases_announcements
 import cases_losses
+import cases_pages
 import cases_processes
 import cases_readers
 import cases_sharing
