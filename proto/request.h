@@ -546,7 +546,7 @@ struct op_lock {
     bool exclusive; /* else shared */
     bool wait;
     /* The asker works under another owner's shared lock, for which the waiters may be waiting. So only holders can keep
-     * this request out. It is ignored for an exclusive lock, and before state version 18. */
+     * this request out. It is ignored for an exclusive lock. State version 18. */
     bool nested;
     /* a number that the session chooses: of the open file description (FLOCK) or the file table (POSIX) */
     uint64_t owner;

@@ -45,7 +45,7 @@ static void make_lock(struct workload *workload, const struct state *state, stru
     op->handle = op->space == LOCK_FLOCK ? op->owner : workload_random(workload, HANDLES);
     some_range(workload, op->space, &op->start, &op->end);
     op->pid = (uint32_t)workload_random(workload, 5);
-    op->nested = op->pid == 0;
+    op->nested = op->pid == 0 && state_version(state) >= STATE_VERSION_NESTED_LOCKS;
     op->command = (struct bytes){"command", workload_random(workload, 8)};
 }
 

@@ -177,7 +177,7 @@ static void test_a_nested_reader_passes_only_waiters(void **arg)
     assert_string_equal(locks(story), "x2 | s1");
 }
 
-static void test_version_17_queues_a_nested_reader(void **unused)
+static void test_version_17_refuses_a_nested_reader(void **unused)
 {
     struct story *story = story_new();
     (void)unused;
@@ -187,7 +187,7 @@ static void test_version_17_queues_a_nested_reader(void **unused)
     assert_int_equal(story_make(story, "f", KIND_FILE), ERR_OK);
     assert_int_equal(flock_as(story, 1, SHARED), ERR_OK);
     assert_int_equal(flock_as(story, 2, EXCLUSIVE | WAITING), ERR_LOCK_WAITS);
-    assert_int_equal(nested_flock(story, SHARED | WAITING), ERR_LOCK_WAITS);
+    assert_int_equal(nested_flock(story, SHARED | WAITING), ERR_INVALID);
     story_free(story);
 }
 
@@ -605,7 +605,7 @@ int main(void)
         STORY(test_first_come_first_served),
         STORY(test_a_writer_does_not_starve),
         STORY(test_a_nested_reader_passes_only_waiters),
-        cmocka_unit_test(test_version_17_queues_a_nested_reader),
+        cmocka_unit_test(test_version_17_refuses_a_nested_reader),
         STORY(test_a_flock_changes_kind),
         STORY(test_flock_and_fcntl_do_not_see_each_other),
         STORY(test_ranges),

@@ -259,7 +259,7 @@ int apply_lock(struct apply *apply, const struct op_lock *op)
         return ERR_NO_LOCKS;
     const struct lock asked = lock_asked(apply, locked, op);
     apply->result->id = op->id;
-    const bool overtakes = op->nested && !op->exclusive && apply->state->version >= STATE_VERSION_NESTED_LOCKS;
+    const bool overtakes = op->nested && !op->exclusive;
     if (overtakes ? !lock_meets_holder(&asked) : lock_blocker(apply->state, &asked) == NULL)
         return hold(apply, op);
     if (!op->wait)

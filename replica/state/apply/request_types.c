@@ -131,6 +131,11 @@ static uint32_t of_take(const struct request *request)
     return request->take_session.timeout_ms > LIMIT_SESSION_TIMEOUT_MAX_MS ? STATE_VERSION_CLIENT_SESSIONS : 0;
 }
 
+static uint32_t of_lock(const struct request *request)
+{
+    return request->lock.nested ? STATE_VERSION_NESTED_LOCKS : 0;
+}
+
 static uint32_t of_add_id(const struct request *request)
 {
     return request->add_id.principal != 0 ? STATE_VERSION_CLIENT_SESSIONS : 0;
@@ -351,7 +356,7 @@ static const struct request_type types[] = {
     [OP_SET_STATE_VERSION] = {STATE_VERSION_MIN, REPLICA, ALONE, on_set_state_version, NULL, NULL},
     [OP_SET_CLUSTER] = {STATE_VERSION_MIN, REPLICA, ALONE, on_set_cluster, NULL, NULL},
     [OP_SET_MEMBER] = {STATE_VERSION_MEMBERS, REPLICA, ALONE, on_set_member, NULL, NULL},
-    [OP_LOCK] = {STATE_VERSION_LOCKS, NATIVE, ALONE, on_lock, NULL, NULL},
+    [OP_LOCK] = {STATE_VERSION_LOCKS, NATIVE, ALONE, on_lock, of_lock, NULL},
     [OP_UNLOCK] = {STATE_VERSION_LOCKS, NATIVE, ALONE, on_unlock, NULL, NULL},
     [OP_LINK] = {STATE_VERSION_LINKS, NATIVE, IN_MULTI, on_link, NULL, NULL},
     [OP_SET_ACL] = {STATE_VERSION_CLIENTS, ANYONE, IN_MULTI, on_set_acl, NULL, NULL},
