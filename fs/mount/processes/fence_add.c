@@ -194,7 +194,7 @@ static void fence_all(struct mount *mount, struct fence *fence, const struct fen
 {
     for (size_t i = 0; i < count; i++)
         fence_one(mount, fence, list[i]);
-    if (count || inherited_may_exist(mount))
+    if (count || inherited_outlives_opener(mount))
         fence_descendants(mount, fence);
 }
 
@@ -276,7 +276,7 @@ void fence_previous(struct mount *mount)
         if (fenced.pidfd >= 0)
             close(fenced.pidfd);
     }
-    if (count || inherited_may_exist(mount))
+    if (count || inherited_outlives_opener(mount))
         fence_descendants(mount, mount->fence);
 }
 

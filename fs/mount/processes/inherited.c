@@ -31,21 +31,32 @@ struct inherited {
 
 /* --- what is open on this mount --- */
 
-static bool has_lock(void *unused, const struct handover_handle *handle)
+static bool has_lock(const struct handover_handle *handle)
 {
-    (void)unused;
     return handle->bits & (HANDOVER_LOCKED | HANDOVER_LOCK_LOST);
 }
 
-bool inherited_may_exist(const struct mount *mount)
+static bool has_orphaned_lock(void *unused, const struct handover_handle *handle)
 {
-    return handover_left(mount->handover) && handover_each_handle(mount->handover, has_lock, NULL);
+    (void)unused;
+    if (!has_lock(handle) || !handle->tgid)
+        return false;
+    const int pidfd = process_open(handle->tgid);
+    const bool lives = pidfd >= 0 && !process_ended(pidfd) && process_identity(pidfd) == handle->identity;
+    if (pidfd >= 0)
+        close(pidfd);
+    return !lives;
+}
+
+bool inherited_outlives_opener(const struct mount *mount)
+{
+    return handover_left(mount->handover) && handover_each_handle(mount->handover, has_orphaned_lock, NULL);
 }
 
 static bool add_opening(void *arg, const struct handover_handle *handle)
 {
     struct inherited *inherited = arg;
-    const bool locked = has_lock(NULL, handle);
+    const bool locked = has_lock(handle);
     inherited->list = mem_reserve(inherited->list, &inherited->capacity, inherited->count + 1, sizeof *inherited->list);
     inherited->list[inherited->count++] = (struct opening){handle->ino, handle->tgid, handle->identity, locked};
     return false;

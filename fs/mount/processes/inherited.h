@@ -11,8 +11,8 @@
 
 struct inherited;
 
-/* Returns whether any descriptor has a lock. A new worker may know no holder of it, because those have died. */
-bool inherited_may_exist(const struct mount *mount);
+/* Returns whether a lock's descriptor has outlived its opener. A new worker then knows no holder of that lock. */
+bool inherited_outlives_opener(const struct mount *mount);
 /* Collects the files on which this mount holds locks. Returns NULL if there are none. */
 struct inherited *inherited_new(struct mount *mount);
 /* Frees it and logs how many processes were skipped for lack of time. NULL is allowed. */
