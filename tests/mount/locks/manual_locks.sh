@@ -15,7 +15,7 @@ shopt -s nullglob
 cp "$root/examples/basic/fair-lock" .
 {
     echo 'queue=$1 && shift'
-    example locks.md '$ lock=' | sed -n 's,=/mnt/pact/locks/backup,=$queue,; s/ ls "$lock"$/ "$@"/; s/^\$ //p'
+    example locks.md '$ lock=' | sed -n 's,=/mnt/pact/locks/backup,=$queue,; s/ echo .*/ "$@"/; s/^\$ //p'
 } >two-lines
 example locks.md 'def fair_lock' >fair_lock.py
 check "the page has Python's file" cmp fair_lock.py "$root/examples/basic/fair_lock.py"

@@ -8,7 +8,7 @@
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"
 here=$(realpath "$(dirname "$0")")
-jobs=$(limit 10000 300) hosts=(a b c) troubles=(reload kill_leader)
+jobs=$(limit 10000 300) calm=$(limit 80 20) hosts=(a b c) troubles=(reload kill_leader)
 ! needs resent_calls || troubles+=(kill_worker kill_worker)
 cd "$WORK" || exit 1
 
@@ -39,7 +39,7 @@ declare -A counts=()
 for ((round = 0; ; round++)); do
     done=$(wc -l <job-list)
     ((done < jobs || round < ${#troubles[@]})) || break
-    eventually has_jobs $((done + 20 + RANDOM % 20)) || fail "the queue stands still: $(on a ls "$WORK/a/queue" | head -1)"
+    eventually has_jobs $((done + calm + RANDOM % calm)) || fail "the queue stands still: $(on a ls "$WORK/a/queue" | head -1)"
     trouble=${troubles[round % ${#troubles[@]}]}
     ! "$trouble" "${hosts[RANDOM % 3]}" || counts[$trouble]=$((${counts[$trouble]:-0} + 1))
 done
