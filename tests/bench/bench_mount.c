@@ -22,6 +22,8 @@
  * bench_mount sequence DIR,DIR... PROCESSES SECONDS plain|txn - all make empty sequential entries in one new directory,
  * by mkdir or through .pact/txn. Each DIR is the same directory in another mount, and the processes take them in turn.
  *
+ * bench_mount fair DIR,DIR... PROCESSES SECONDS - all take and release one fair lock, by mkdir and .pact/turn.
+ *
  * bench_mount event DIR-A DIR-B COUNT - from the call of close() in one mount to the inotify event in another.
  * bench_mount handover DIR-A DIR-B COUNT - from the call of flock(LOCK_UN) in one mount to the lock in another, where a
  * process waits for it. */
@@ -278,6 +280,33 @@ static int measure_sequence(const char *directories, unsigned processes, double 
     return bench_run(&work, processes, seconds);
 }
 
+/* Opens the turn of the entry whose name has this end. Returns -1 if there is none. */
+static int open_turn(const char *end_of_name)
+{
+    char path[PATH_MAX] = "";
+    DIR *line = opendir(".");
+    for (const struct dirent *entry; line != NULL && !*path && (entry = readdir(line)) != NULL;)
+        if (strstr(entry->d_name, end_of_name) != NULL)
+            snprintf(path, sizeof path, "%s/.pact/turn", entry->d_name);
+    if (line != NULL)
+        closedir(line);
+    return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+static int step_fair_lock(void *context)
+{
+    static unsigned jobs;
+    char me[32], name[64];
+    (void)context;
+    snprintf(me, sizeof me, "-%d-%u.", getpid(), jobs++);
+    snprintf(name, sizeof name, "{seq}{owner=%d}%s", getpid(), me);
+    const int turn = mkdir(name, 0755) == 0 ? open_turn(me) : -1;
+    if (turn < 0)
+        return 1;
+    const bool failed = flock(turn, LOCK_EX) != 0 || flock(turn, LOCK_UN) != 0;
+    return close(turn) != 0 || failed;
+}
+
 /* The watcher: it reads events as they come, and says when. */
 struct watcher {
     int watch;
@@ -441,6 +470,9 @@ int main(int argc, char **argv)
                            strcmp(argv[5], "txn") == 0 ? &txn : &plain, (unsigned)atoi(argv[3]), atof(argv[4]));
     if (argc == 6 && strcmp(argv[1], "sequence") == 0)
         return measure_sequence(argv[2], (unsigned)atoi(argv[3]), atof(argv[4]), argv[5]);
+    if (argc == 5 && strcmp(argv[1], "fair") == 0)
+        return bench_run(&(struct bench_work){begin_sequence, step_fair_lock, free, argv[2]}, (unsigned)atoi(argv[3]),
+                         atof(argv[4]));
     if (argc == 4 && strcmp(argv[1], "sights") == 0)
         return make_sights(argv[2], atoi(argv[3]));
     if (argc == 6 && strcmp(argv[1], "look") == 0)
@@ -456,6 +488,7 @@ int main(int argc, char **argv)
                    "       bench_mount OPERATION|look DIR-A DIR-B COUNT turns\n"
                    "       bench_mount produce|queue DIR PROCESSES SECONDS plain|txn\n"
                    "       bench_mount sequence DIR,DIR... PROCESSES SECONDS plain|txn\n"
+                   "       bench_mount fair DIR,DIR... PROCESSES SECONDS\n"
                    "       bench_mount sights DIR COUNT\n"
                    "       bench_mount event|handover DIR-A DIR-B COUNT");
     if (strcmp(argv[1], "event") == 0)
