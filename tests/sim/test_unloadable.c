@@ -90,6 +90,8 @@ static void expect_unloadable(struct cluster *cluster, uint64_t spoilt, bool is_
                     "the replica knows of its snapshot");
         expect_that(cluster, (store_base_zxid(replica->store) < spoilt) == is_unloadable,
                     "the log is kept exactly while no snapshot loads");
+        expect_that(cluster, (store_snapshot_zxid(replica->store) < spoilt) == is_unloadable,
+                    "the store counts only on a snapshot that loads");
     }
 }
 
