@@ -211,6 +211,7 @@ static void sample_lock(struct sample *sample, struct op_lock *to)
     to->space = coin(sample) ? LOCK_FLOCK : LOCK_POSIX;
     to->exclusive = coin(sample);
     to->wait = coin(sample);
+    to->nested = coin(sample);
     to->owner = number(sample);
     to->handle = number(sample);
     to->start = number(sample);

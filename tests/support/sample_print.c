@@ -157,6 +157,7 @@ static void print_lock(FILE *to, const struct op_lock *from)
     PRINT(space);
     PRINT(exclusive);
     PRINT(wait);
+    PRINT(nested);
     PRINT(owner);
     PRINT(handle);
     PRINT(start);
