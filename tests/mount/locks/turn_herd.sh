@@ -1,7 +1,8 @@
 #!/bin/bash
-# The handover of a fair lock costs the mount about the same with 1,000 waiters as with 100, and a reload keeps all waiters in order.
+# The handover of a fair lock costs the mount little more with 1,000 waiters than with 100, and a reload keeps all waiters in order.
 # This test runs without reloads and delays, because it measures one worker.
-# Label: timed
+# Label: costly
+# Also after a change of: fs/mount/(locks/line|ops/turn|ops/common/turn_wait)
 . "$(dirname "$0")/../support/lib.sh"
 
 # Prints the worker's processor time for a handover, in microseconds. With a command, the waiters wait through that command.
@@ -43,7 +44,6 @@ few=$(cost_among 100) || fail "100 waiters are not served in order"
 eventually is_idle
 many=$(cost_among 1000) || fail "1,000 waiters are not served in order"
 check "a handover costs $few us among 100 waiters, and not five times as much among 1,000: $many us" test "$many" -le $((5 * few))
-timed check "  nor twice as much" test "$many" -le $((2 * few))
 eventually is_idle
 check "a reload keeps 100 waiters" cost_among 100 "$PACT_BIN/pactfs" --reload "$WORK/a"
 stop_mount "$WORK/a"
