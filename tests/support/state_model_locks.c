@@ -307,7 +307,7 @@ int model_lock(struct model *model, const struct op_lock *op, struct result *res
         result->code = ERR_LOCK_WAITS;
     }
     result->id = op->id;
-    if (model->version >= 5 && result->code == ERR_LOCK_WAITS)
+    if (ignores_queue || (model->version >= 5 && result->code == ERR_LOCK_WAITS))
         grant_all(model);
     else
         grant(model, op->id);

@@ -155,7 +155,6 @@ static void test_a_writer_does_not_starve(void **arg)
     assert_string_equal(locks(story), "s3 s3");
 }
 
-/* flock(2): who changes the kind and may wait gives up what he has; who may not wait keeps it. */
 static int nested_flock(struct story *story, enum how how)
 {
     struct op_lock op = flock_op(how, 2);
@@ -191,6 +190,23 @@ static void test_version_17_refuses_a_nested_reader(void **unused)
     story_free(story);
 }
 
+/* The writer then waits for the reader's process, so that process's other thread no longer waits for the writer. */
+static void test_a_nested_reader_frees_its_other_thread(void **arg)
+{
+    struct story *story = *arg;
+    assert_int_equal(story_make(story, "g", KIND_FILE), ERR_OK);
+    const uint64_t other = story->result.id;
+    for (uint64_t id = 2; id <= other; id++) {
+        assert_int_equal(posix_on(story, id, 3, SHARED, 0, 0), ERR_OK);
+        assert_int_equal(posix_on(story, id, 2, EXCLUSIVE | WAITING, 0, 0), ERR_LOCK_WAITS);
+    }
+    assert_int_equal(posix(story, 1, SHARED | WAITING, 0, 0), ERR_LOCK_WAITS);
+    const struct op_lock nested = {.id = other, .space = LOCK_POSIX, .owner = 1, .handle = 1, .nested = true};
+    assert_int_equal(lock(story, 1, nested), ERR_OK);
+    assert_string_equal(locks(story), "s3[0-0] s1[0-0] | x2[0-0]");
+}
+
+/* flock(2): who changes the kind and may wait gives up what he has; who may not wait keeps it. */
 static void test_a_flock_changes_kind(void **arg)
 {
     struct story *story = *arg;
@@ -606,6 +622,7 @@ int main(void)
         STORY(test_a_writer_does_not_starve),
         STORY(test_a_nested_reader_passes_only_waiters),
         cmocka_unit_test(test_version_17_refuses_a_nested_reader),
+        STORY(test_a_nested_reader_frees_its_other_thread),
         STORY(test_a_flock_changes_kind),
         STORY(test_flock_and_fcntl_do_not_see_each_other),
         STORY(test_ranges),

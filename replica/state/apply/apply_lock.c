@@ -142,7 +142,7 @@ static bool grantable(const struct apply *apply, const struct locked *locked)
     return lock != NULL;
 }
 
-/* A new waiter of one znode's closes a circle: in it somebody, of any znode's, now overtakes. */
+/* A new lock of one znode's closes a circle: in it somebody, of any znode's, now overtakes. */
 static void settle_cycle(struct apply *apply, const struct locked *joined)
 {
     uint64_t id = 0;
@@ -195,13 +195,18 @@ static int join_queue(struct apply *apply, const struct op_lock *op)
     return ERR_LOCK_WAITS;
 }
 
+/* The waiters that a nested lock passes now wait for its owner. That closes a circle if another thread of the owner
+ * waits behind one of them. */
 static int hold(struct apply *apply, const struct op_lock *op)
 {
     struct lock *lock = lock_made(apply, op);
     struct lock_cover cover = {0};
     take(apply, lock, &cover);
     lock_cover_free(&cover);
-    settle(apply, lock->locked);
+    if (op->nested && lock->space == LOCK_POSIX && lock_closes_cycle(apply->state, lock))
+        settle_cycle(apply, lock->locked);
+    else
+        settle(apply, lock->locked);
     return ERR_OK;
 }
 

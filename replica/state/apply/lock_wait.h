@@ -27,7 +27,7 @@ bool lock_waits(const struct state *state, struct lock *waiter, struct lock_reac
  * held, each by the next, as Linux has it. No other circle lasts: one that goes through the queue has in it one who is
  * kept by an earlier waiter only, who waits for him; so he is not (lock_blocker). */
 bool lock_deadlocks(const struct state *state, const struct lock *lock);
-/* Whether a waiter closes any circle, through the queue too: then others wait no more for whom they waited, wherever.
+/* Whether a new lock closes any circle, through the queue too: then others wait no more for whom they waited, wherever.
  */
 bool lock_closes_cycle(const struct state *state, const struct lock *waiter);
 
