@@ -383,7 +383,7 @@ struct snapshot_cursor *snapshot_begin(struct state *state);
 /* Returns the oldest state version whose snapshots can hold all of this state. */
 uint32_t snapshot_oldest_version(const struct state *state);
 /* Works like snapshot_begin for a reader that knows no state version above `version_max`. If the state is newer, the
- * snapshot has the oldest version, and the reader must apply no later entries. */
+ * snapshot has that version or snapshot_oldest_version, whichever is higher. The reader must then apply no entries. */
 struct snapshot_cursor *snapshot_begin_for(struct state *state, uint32_t version_max);
 /* Writes a tree that is never in memory as a whole. The state has all but the znodes. `next` returns each znode once,
  * borrowed until its next call, and then NULL. Of a znode's parent, only the id is read. */

@@ -1,9 +1,12 @@
 #!/bin/bash
-# The commands of 1.4.0 that copy the whole tree work at the newest state version, and both releases restore such a backup.
+# The commands of 1.4.0 and of the last release that copy the whole tree work at the newest state version. The release that has made
+# such a backup restores it, and so does today's.
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/released.common
 . "$(dirname "$0")/../support/released.common"
+find_released "$(<"$(dirname "$0")/../../released/last")" || skip "$RELEASED"
+last=$RELEASED
 find_released ff5f721e || skip "$RELEASED"
 python3 -c 'import kazoo' 2>/dev/null || skip "the package python3-kazoo is not installed"
 cd "$WORK" || exit 1
@@ -24,13 +27,19 @@ zk.create('/file', b'first')
 assert zk.client_id[0] > 10**15"
 zxid=$(printf 0x%x "$(ctl -j stat /file | jq .mzxid)")
 
-check "backup works" old backup current
-check "export works" old export / tree.tar
-mkdir tree && tar -xf tree.tar -C tree && printf second >tree/file
-check "apply works" old apply tree /
-check "it has changed the file" has_value second
-check "revert works" old revert --to "$zxid" /
-check "it has brought the value back" has_value first
+check_copies() { # PROGRAMS BACKUP
+    local RELEASED=$1
+    echo "# $("$1/pactctl" --version)"
+    check "backup works" old backup "$2"
+    check "export works" old export / "$2.tar"
+    mkdir "$2.tree" && tar -xf "$2.tar" -C "$2.tree" && printf second >"$2.tree/file"
+    check "apply works" old apply "$2.tree" /
+    check "it has changed the file" has_value second
+    check "revert works" old revert --to "$zxid" /
+    check "it has brought the value back" has_value first
+}
+check_copies "$last" by-last
+check_copies "$RELEASED" current
 status=0
 timeout 60 "$RELEASED/pactctl" -s "$SERVERS" watch -r / || status=$?
 check "a client that would apply entries is refused" test $status = 1
@@ -42,12 +51,13 @@ eventually not ctl health
 check "backup --stale works" eventually old backup --stale stale
 stop_replica 1
 
-for programs in "$RELEASED" "$PACT_BIN"; do
-    for backup in current stale; do
-        PORT=0
-        DATA=$(mktemp -dp "$WORK") PACT_BIN=$programs start_pactd --restore "$WORK/$backup"
-        check "$("$programs/pactd" --version) restores the $backup backup" eventually has_value first
-        stop_pactd
-    done
-done
+check_restore() { # PROGRAMS BACKUP
+    PORT=0
+    DATA=$(mktemp -dp "$WORK") PACT_BIN=$1 start_pactd --restore "$WORK/$2"
+    check "$("$1/pactd" --version) restores the backup $2" eventually has_value first
+    stop_pactd
+}
+for backup in current stale; do check_restore "$RELEASED" $backup; done
+for backup in current stale by-last; do check_restore "$PACT_BIN" $backup; done
+check_restore "$last" by-last
 finish
