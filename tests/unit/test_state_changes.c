@@ -11,7 +11,7 @@
 #include "replica/state/apply/apply.h"
 #include "tests/support/state_workload.h"
 
-enum { IDS = 20000, ENTRIES_OF_MOUNTS = 16000, ENTRIES = 22000 };
+enum { IDS = 32000, ENTRIES_OF_MOUNTS = 22000, ENTRIES = 32000 };
 
 struct seen {
     bool there;

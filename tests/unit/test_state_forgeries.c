@@ -137,7 +137,7 @@ static void test_forged_owners(void **unused)
     assert_int_equal(forge(OWNED, more + 18, 8, 3), ERR_CORRUPT); /* no such session */
     assert_int_equal(forge(OWNED, more + 18 + 8, 8, 2), ERR_OK);  /* unborn */
     assert_int_equal(forge(OWNED, more + 18 + 8, 8, 3), ERR_CORRUPT);
-    assert_int_equal(forge(C, more + 1 + 8, 8, 2), ERR_CORRUPT);           /* an unborn directory */
+    assert_int_equal(forge(C, more + 1 + 8, 8, 2), ERR_OK);                /* 1.5.0 could leave a directory unborn. */
     assert_int_equal(forge(C, more + 1 + 16, 8, UINT64_MAX), ERR_CORRUPT); /* a TTL beyond the limit */
     assert_int_equal(forge(C, more + 1 + 16, 8, 5), ERR_OK);
 }

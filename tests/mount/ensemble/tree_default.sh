@@ -64,6 +64,6 @@ allow 1 $(($(mapped_kib 1) * 1030))
 check "memory that is short is logged" eventually logged 1 'error nearly out of memory'
 # In a running replica, the first allocation that fails may be that of a link, which only ends the link.
 kill_hard "${REPLICA_PIDS[1]}"
-restart 80000
+restart 96000 # With less, the start of a thread can fail first, which has another message.
 check "a start with too little memory logs why it ends" eventually logged 1 'error out of memory: the replica ends'
 finish
