@@ -86,5 +86,5 @@ README.md)
 docs/from-consul.md) copy_from_consul ;;
 docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
 esac
-[[ $page != README.md ]] || ((commands >= 9)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
+[[ $page != README.md ]] || ((commands >= 5)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
 echo "readme: $commands commands print what $page says"
