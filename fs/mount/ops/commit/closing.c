@@ -39,6 +39,18 @@ void closing_await(struct call *call, fuse_ino_t ino)
     park(&wait.parked, sizeof wait);
 }
 
+static uint64_t removal_until_ms(struct parked *parked)
+{
+    return files_is_deleting(parked->call->mount->files, ((struct release_wait *)parked)->ino) ? UINT64_MAX : 0;
+}
+
+/* Unlike a RELEASE, the removal is certain to come, so a busy machine must not end the wait early. */
+void closing_await_removal(struct call *call, fuse_ino_t ino)
+{
+    const struct release_wait wait = {release_parked(call, removal_until_ms, clock_ms() + QUEUE_WAIT_MS), ino};
+    park(&wait.parked, sizeof wait);
+}
+
 bool closing_is_due_for_lock(const struct handle *handle)
 {
     return locks_closing_ms(handle->mount->locks, handle) > clock_ms();

@@ -12,6 +12,8 @@ bool closing_is_due(const struct mount *mount, fuse_ino_t ino);
 /* Parks the call until that RELEASE. Later closes do not extend the wait, because children close inherited descriptors
  * again and again. If the mount stops, the call's `finish` gets ERR_SESSION_EXPIRED. */
 void closing_await(struct call *call, fuse_ino_t ino);
+/* Does the same until files_is_deleting is false for the inode, but for at most QUEUE_WAIT_MS. */
+void closing_await_removal(struct call *call, fuse_ino_t ino);
 
 /* These do the same for the RELEASE of another handle that has a lock on the file. The call has the handle. */
 bool closing_is_due_for_lock(const struct handle *handle);

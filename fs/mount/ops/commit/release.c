@@ -41,8 +41,9 @@ static void end_writing(struct handle *handle, fuse_req_t req)
     struct mount *mount = handle->mount;
     struct node_stat stat;
     const bool deletes = written_released(files_lock(mount), handle->descriptor, handle->author);
-    if (!written_file_facts(handle->file->written).doomed)
-        files_set_closing(mount, handle->file, deletes);
+    const struct file_facts facts = written_file_facts(handle->file->written);
+    if (!facts.doomed) /* The handle of an open that has met the removal must not end the wait for that removal. */
+        files_set_closing(mount, handle->file, facts.state == FILE_DELETING);
     files_unlock(mount);
     if (!deletes) {
         handle_unlock(handle);
