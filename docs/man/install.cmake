@@ -28,7 +28,7 @@ add_custom_target(pact_manual DEPENDS ${manual_files})
 # A build of only the three programs can be installed too.
 add_dependencies(pactctl pact_manual)
 
-install(FILES README.md RELEASES.md CONTRIBUTING.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md RELEASES.md CONTRIBUTING.md SECURITY.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} PATTERN man EXCLUDE)
 # The manual links to these pages.
 foreach(directory examples fs proto replica tests tests/bench tests/legacy)

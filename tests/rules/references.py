@@ -2,7 +2,13 @@
 """Checks that the files exist which documents and comments name, and the headings at which links point.
 
 A name of a source file counts if it is the end of an existing path. A path that begins with a top folder must exist as it
-is. The test first shows that it finds planted references.
+is. A guide to the code is held to three more rules:
+
+- A folder that it names exists.
+- After "in `FOLDER/`", the files that the same paragraph names without a path are in that folder.
+- In "`NAME` in `FILE`", the file has that name.
+
+The test first shows that it finds planted references.
 """
 import os
 import re
@@ -33,9 +39,25 @@ def anchors_of(path):
     return {re.sub(r'[^\w -]', '', title).lower().replace(' ', '-') for title in re.findall(r'^#+ (.*)', text, re.M)}
 
 
+def is_guide(path):
+    return path.name == 'CONTRIBUTING.md' or (path.suffix == '.md' and path.parent != ROOT and ROOT / 'docs' not in path.parents)
+
+
+def misplaced(text):
+    yield from (folder for folder in re.findall(r'`((?:[\w.-]+/)+)`', text) if folder[:-1] not in ENDS and not folder.startswith('build/'))
+    for paragraph in re.split(r'\n(?:\n|(?= *(?:-|\d+\.|\|) ))', text):
+        for folder, rest in re.findall(r'\bin\s+`((?:fs|replica|proto|tests)/[\w/]+/)`([^/]*)', paragraph):
+            yield from (folder + name for name in re.findall(r'`([\w-]+\.(?:[ch]|sh|py|common))`', rest)
+                        if not any((ROOT / folder).rglob(name)))
+    for name, file in re.findall(r'`(?:struct |enum )?(\w+)`\s+in\s+`([\w/]+\.(?:[ch]|proto))`', text):
+        if (ROOT / file).exists() and not re.search(rf'\b{name}\b', (ROOT / file).read_text()):
+            yield f'{name} in {file}'
+
+
 def missing(path, text):
+    yield from misplaced(text) if is_guide(path) else ()
     yield from (name for name in NAME.findall(prose_of(path, text)) if name not in ENDS and name not in FOREIGN)
-    for pattern in re.findall(r'`((?:fs|replica|proto|tests|examples)/[\w./*-]+)', text if path.suffix == '.md' else ''):
+    for pattern in re.findall(r'`((?:fs|replica|proto|tests|examples|docs|\.package|\.ci)/[\w./*-]+)', text if path.suffix == '.md' else ''):
         if not any(ROOT.glob(pattern)):
             yield pattern
     for link, anchor in re.findall(r'\]\(([^:)#]*)(?:#([^)]*))?\)', text if path.suffix == '.md' else ''):
@@ -45,7 +67,9 @@ def missing(path, text):
 
 
 for name, planted in [('a.c', '/* See gone.h. */'), ('a.md', '`fs/gone/`'), ('a.md', '[a](gone)'), ('a.md', '`fs/*.gone`'),
-                      ('a.md', '[a](README.md#gone)'), ('a.sh', '#' + ' tests/gone')]:
+                      ('a.md', '[a](README.md#gone)'), ('a.sh', '#' + ' tests/gone'), ('fs/a.md', '`ops/gone/`'),
+                      ('fs/a.md', 'Tables are in `tests/mount/operations/`. `recipes_jobs.sh` is one.'),
+                      ('fs/a.md', '`op_gone` in `fs/mount/ops/create.c`')]:
     assert list(missing(ROOT / name, planted)), f'a planted reference was not found: {planted}'
 assert not list(missing(ROOT / 'a.md', '`state.h`, `fs/mount/` and [a](README.md#limits)'))
 

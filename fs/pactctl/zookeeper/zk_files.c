@@ -215,7 +215,7 @@ static bool snapshot_take(struct reading *reading, const char *log_path)
     if (!name_read(name, "snapshot.", &zxid))
         return reading_fail(reading, reading->path,
                             "this is no tar archive, ZooKeeper directory or snapshot.*; to restore a backup, use "
-                            "pactd --restore");
+                            "pactctl restore");
     entries_add(&reading->snapshots, mem_text(reading->path), zxid);
     return snapshots_take(reading) &&
            (log_path == NULL || (entries_read(reading, log_path, "log.", &reading->logs) && logs_take(reading)));

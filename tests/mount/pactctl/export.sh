@@ -82,7 +82,7 @@ check "an archive that ends between two members, too" refused 'its end is missin
 head -c 600 "$WORK/app.tar" >"$WORK/half.tar"
 check "and one that ends within a header" refused 'its end is missing' 1 "$WORK/half.tar" /half
 ctl backup "$WORK/backup" >/dev/null
-check "a backup is refused, with what takes it" refused 'pactd --restore' 1 "$WORK/backup" /half
+check "a backup is refused, with what takes it" refused 'pactctl restore' 1 "$WORK/backup" /half
 mkfifo "$WORK/fifo"
 head -c 16777217 /dev/zero >"$WORK/huge"
 tar -cPf "$WORK/absolute.tar" "$WORK/large"

@@ -17,7 +17,7 @@
 #   leader, leader_now              who leads: waited for, or at this moment if anybody does; replica_of MNT: whom a mount is attached to
 #   kill_hard PID, mount_pid MNT    mount_pid is the supervisor's: with it the mount dies
 #   worker_of PID                   of a supervisor: who serves the mount, and comes again; what stops a mount for a while stops that
-#   check NAME COMMAND...           counts; prints what the command said if it fails
+#   check NAME COMMAND...           counts; a failure prints its file and line, the command with its values, and what that said
 #   pass TEXT, fail TEXT            one check by hand; `fail` ends the test
 #   timed check …, timed fail …     marks a check that measures time, which a busy machine can fail. Such a check is judged only
 #                                   with PACT_TIMED (tests/README.md); otherwise the test goes on
@@ -124,6 +124,22 @@ not_ok() { # TEXT
     echo "not ok $CHECKS - $1"
 }
 
+# Prints the file and line of each call that has led here, innermost first. The calls within this file are left out.
+show_callers() {
+    local depth
+    for ((depth = 1; depth < ${#BASH_SOURCE[@]}; depth++)); do
+        [[ ${BASH_SOURCE[depth]} == "${BASH_SOURCE[0]}" ]] || echo "#   at ${BASH_SOURCE[depth]}:${BASH_LINENO[depth - 1]}"
+    done
+}
+
+# Prints a command with its values, as a shell would read it. A value can be a whole file, so a long line is cut.
+show_command() {
+    local line max_characters=1000
+    printf -v line ' %q' "$@"
+    ((${#line} <= max_characters)) || line="${line:0:max_characters}…"
+    echo "#   command:$line"
+}
+
 timed() {
     [[ ${PACT_LABELS:-timed} == *timed* ]] || fail 'a test with a timed check needs the line "# Label: timed"'
     if [[ ${PACT_TIMED:-} ]]; then "$@"; else UNJUDGED=1 "$@"; fi
@@ -134,6 +150,7 @@ fail() {
     [[ ! $UNJUDGED ]] || { echo "ok $CHECKS - $* # SKIP late, but not judged" && return; }
     CONCLUDED=1
     not_ok "$*"
+    show_callers
     logs
     exit 1
 }
@@ -149,6 +166,8 @@ check() {
     [[ ! $unjudged ]] || { echo "ok $CHECKS - $name # SKIP late, but not judged" && return; }
     FAILURES=$((FAILURES + 1))
     not_ok "$name"
+    show_callers
+    show_command "$@"
     sed 's/^/#   /' "$WORK/said" | head -20
     return 1
 }
