@@ -38,7 +38,7 @@ for page in "$man"/{pactd.8,pactfs.8,pactctl.1,pactfs-recipes.1}; do
     done < <(help_of "$(basename "${page%.*}")" | options)
 done
 # These pages also show options of other programs, such as cmake and docker.
-foreign='README|install|containers|kubernetes|tour|configuration|recipes|from-etcd|attributes'
+foreign='README|install|packaging|containers|kubernetes|tour|configuration|recipes|from-etcd|attributes'
 helps+=' --now --absolute-names --only-values --remove --purge' # systemctl, getfattr and dpkg
 for page in docs/*.md docs/reference/*.md; do
     [[ ! $page =~ /($foreign)\.md ]] || continue

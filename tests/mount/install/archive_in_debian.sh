@@ -13,7 +13,7 @@ mount -t tmpfs none /mnt
 export PACT_DATA=$DATA
 
 check "the manual's commands build the archive, and run the quickstart" \
-    env PATH="$WORK/bin:$PATH" TMPDIR="$WORK/tmp" sh -ec "$(example install.md archive-in-debian)"
+    env PATH="$WORK/bin:$PATH" TMPDIR="$WORK/tmp" sh -ec "$(example packaging.md archive-in-debian)"
 cp "$WORK/said" "$WORK/build.log"
 check "the quickstart's mount works" grep 'workers = 4' /mnt/other/tour/config
 check "the quickstart stops" examples/quickstart --stop

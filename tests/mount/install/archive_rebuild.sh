@@ -9,7 +9,7 @@ mkdir "$WORK/copy"
 umask 077
 tar -c -C "$SOURCES" --exclude=./build --exclude=./.git . | tar -x --touch --no-same-permissions -C "$WORK/copy"
 cd "$WORK/copy" || fail "no copy"
-check "the manual's commands build the copy" env TZ=Asia/Tokyo sh -ec "$(example install.md .package/sources)"
+check "the manual's commands build the copy" env TZ=Asia/Tokyo sh -ec "$(example packaging.md .package/sources)"
 check "both archives have the same bytes" cmp "$ARCHIVE" build/*.tar.xz
 for library in glibc fuse3 libseccomp keyutils; do
     check "the source of $library is collected" grep "/${library}_.*orig" <(tar -tf build/*-sources.tar)

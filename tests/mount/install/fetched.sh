@@ -1,5 +1,5 @@
 #!/bin/bash
-# Another CMake project builds pactfs from a git URL, by the lines of docs/install.md. What it installs works when the
+# Another CMake project builds pactfs from a git URL, by the lines of docs/packaging.md. What it installs works when the
 # checkout and the build are gone.
 # Label: soak
 . "$(dirname "$0")/../support/lib.sh"
@@ -13,7 +13,7 @@ mkdir "$WORK/project"
 {
     printf 'cmake_minimum_required(VERSION 3.25)\nproject(other C)\n'
     # shellcheck disable=SC2016 # These are the marks of a block of code.
-    sed -n '/^```cmake$/,/^```$/{/^```/!p}' "$source/docs/install.md"
+    sed -n '/^```cmake$/,/^```$/{/^```/!p}' "$source/docs/packaging.md"
 } >"$WORK/project/CMakeLists.txt"
 check "it is fetched" cmake -S "$WORK/project" -B "$WORK/build" -G Ninja -DPACTFS_URL="file://$WORK/checkout"
 check "built" cmake --build "$WORK/build"
