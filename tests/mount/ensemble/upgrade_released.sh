@@ -11,78 +11,10 @@
 . "$(dirname "$0")/../support/separate_hosts.common"
 # shellcheck source=tests/mount/support/released.common
 . "$(dirname "$0")/../support/released.common"
+# shellcheck source=tests/mount/ensemble/upgrade.common
+. "$(dirname "$0")/upgrade.common"
 
-new=$PACT_BIN newest=$(newest_version)
 find_released "${FROM_REVISION:-}" || skip "$RELEASED"
-
-use() { PACT_BIN=$1; }
-in_service() { leads "$1" || follows "$1"; }
-versions_are() { # N: all replicas are at this state version
-    local i
-    for i in 1 2 3; do [[ $(status_of "$i") == *"\"state_version\":$1,"* ]] || return 1; done
-}
-# Appends 1, 2, 3… to a file of its own until it is stopped. It records the slowest append, in ms, in a second file.
-write() {
-    local i began took longest=0
-    for ((i = 1; ; i++)); do
-        [[ ! -e $WORK/stop-$2 ]] || break
-        began=${EPOCHREALTIME/./}
-        echo "$i" >>"$1/numbers-$2" || { echo "write $i" >>"$WORK/failed" && break; }
-        took=$(((${EPOCHREALTIME/./} - began) / 1000))
-        ((took <= longest)) || longest=$took
-    done
-    echo "$((i - 1)) $longest" >"$WORK/written-$2"
-}
-begin_writing() { # MNT NAME
-    on "$2" env WORK="$WORK" bash -c "$(declare -f write)"'; write "$@"' - "$1" "$2" &
-    WRITERS[$2]=$!
-}
-end_writing() { # MNT NAME
-    local count longest
-    touch "$WORK/stop-$2"
-    wait "${WRITERS[$2]}"
-    read -r count longest <"$WORK/written-$2"
-    check "each of $count writes of $2 is there, once, in order; the longest took $longest ms" cmp <(seq "$count") "$1/numbers-$2"
-}
-further() { (($(tail -n 1 "$1/numbers-$2") > $3)); }
-goes_on() { eventually further "$1" "$2" "$(tail -n 1 "$1/numbers-$2")"; }
-declare -A WRITERS
-count_up() { # MNT
-    local i
-    for i in {1..10}; do
-        # shellcheck disable=SC2016  # the inner shell expands it
-        on "${1##*/}" flock "$1/counter" bash -c 'echo $(($(<"$0") + 1)) >"$0"' "$1/counter" || return
-    done
-}
-count_together() {
-    local name pid counters=()
-    on a tee "$WORK/a/counter" <<<0 >/dev/null
-    for name in a b c; do
-        sync "$WORK/$name"
-        count_up "$WORK/$name" &
-        counters+=($!)
-    done
-    for pid in "${counters[@]}"; do wait "$pid" || return; done
-    diff <(echo 30) <(on a flock "$WORK/a/counter" cat "$WORK/a/counter")
-}
-# replace I PROGRAMS WHAT: stops replica I under load and starts it from that directory of programs
-replace() {
-    local name
-    stop_replica "$1"
-    eventually leader >/dev/null || fail "nobody leads without replica $1"
-    for name in a b c; do check "replica $1 is stopped: mount $name writes on" goes_on "$WORK/$name" $name; done
-    use "$2"
-    start_replica "$1"
-    use "$new"
-    eventually in_service "$1" || fail "replica $1 does not come back"
-    for name in a b c; do check "$3: mount $name writes on" goes_on "$WORK/$name" $name; done
-    check "$3: old and new mounts share a lock" count_together
-}
-has_all() { # I NAME: replica I has exactly the writes that were acknowledged to that writer
-    local count
-    read -r count _ <"$WORK/written-$2"
-    SERVERS=127.0.0.1:${CLIENT_PORTS[$1]} ctl get "/numbers-$2" | cmp <(seq "$count") -
-}
 
 use "$RELEASED"
 start_ensemble 3
