@@ -1,6 +1,7 @@
 #!/bin/bash
 # The Java, C, Python and Node clients meet the same faults with Debian's ZooKeeper and with pactd. With pactd, the clients may
-# have no more disconnects, expired sessions, failed calls or late events. The test prints the figures of docs/from-zookeeper.md.
+# have no more disconnects, expired sessions, failed calls or late events. The test prints the figures of
+# tests/bench/zookeeper-faults.md.
 # A long stall is judged without the disconnects, and a partition only by the expired sessions.
 # SCENES=REGEX chooses scenes of scenes/play.py. BESIDE=DIR adds a column for the pactd in that directory.
 # shellcheck source=tests/mount/support/lib.sh
