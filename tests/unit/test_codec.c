@@ -276,7 +276,9 @@ enum {
     REQUEST_CLOSE_SESSION = 5,
     REQUEST_CLUSTER = 7,
     REQUEST_LOCK = 9,
-    REQUEST_UNLOCK = 10
+    REQUEST_UNLOCK = 10,
+    REQUEST_REVOKE = 14,
+    REQUEST_ADD_ID_AS = 18
 };
 
 /* Writes Request { Op { Create { at {}, kind } } } with one more field in Create. */
@@ -360,6 +362,43 @@ static void ids_and_nonces_have_one_length(void **state)
         put_bytes(2, zeros, len);
         wrap(REQUEST_CREATE_SESSION);
         assert_int_equal(decoded_request(), len == SESSION_HASH_BYTES ? ERR_OK : ERR_CORRUPT);
+    }
+}
+
+static void a_request_has_only_one_encoding(void **state)
+{
+    (void)state;
+    for (uint64_t id = 0; id <= 1; id++) {
+        wire_len = 0;
+        put_number(1, id);
+        wrap(2); /* at */
+        wrap(REQUEST_REVOKE);
+        assert_int_equal(decoded_request(), id != 0 ? ERR_OK : ERR_CORRUPT);
+        wire_len = 0;
+        put_number(2, id); /* principal */
+        wrap(REQUEST_ADD_ID_AS);
+        assert_int_equal(decoded_request(), id != 0 ? ERR_OK : ERR_CORRUPT);
+    }
+}
+
+static void the_items_of_lists_are_checked(void **state)
+{
+    (void)state;
+    static const uint8_t zeros[sizeof(struct id_set) + 1];
+    for (uint64_t kind = 0; kind <= SUBSCRIBE_LAST + 1; kind++) {
+        wire_len = 0;
+        put_number(1, kind);
+        wrap(1); /* list */
+        wrap(MESSAGE_SUBSCRIBE);
+        assert_int_equal(decoded_message(), kind >= SUBSCRIBE_NODE && kind <= SUBSCRIBE_LAST ? ERR_OK : ERR_CORRUPT);
+    }
+    for (size_t len = 0; len <= sizeof zeros; len++) {
+        wire_len = 0;
+        put_bytes(12, zeros, len); /* cut_links */
+        wrap(16);                  /* members */
+        put_bytes(4, zeros, CLUSTER_ID_BYTES);
+        wrap(MESSAGE_STATUS_REPLY);
+        assert_int_equal(decoded_message(), len <= sizeof(struct id_set) ? ERR_OK : ERR_CORRUPT);
     }
 }
 
@@ -503,6 +542,8 @@ int main(void)
         cmocka_unit_test(enums_and_missing_parts_are_checked),
         cmocka_unit_test(locks_are_checked),
         cmocka_unit_test(ids_and_nonces_have_one_length),
+        cmocka_unit_test(a_request_has_only_one_encoding),
+        cmocka_unit_test(the_items_of_lists_are_checked),
         cmocka_unit_test(what_a_newer_version_says_is_told_apart),
         cmocka_unit_test(bombs_end_in_the_arena),
         cmocka_unit_test(depth_is_bounded),
