@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Checks that docs/troubleshooting.md agrees with the code.
+"""Checks that the manual's messages agree with the code.
 
-Each message that the page quotes must be in the code. The page must quote each warning and error that a replica or a mount
-logs, and must have each errno of a mount. A call that only passes on a text from elsewhere is not checked.
+Each message that docs/troubleshooting.md or docs/reference/warnings.md quotes must be in the code. Those pages must quote each
+warning and error that a replica or a mount logs, unless plain_warnings.txt lists it. A call that only passes on a text from
+elsewhere is not checked. The texts of the errors in docs/reference/errors.md must be those of the C library.
 """
 import errno
 import os
@@ -23,7 +24,7 @@ def text_of(source):
 
 
 def quotes_of(page):
-    cells = re.findall(r'^(?:> |\| )(`.*?`)(?:$| \| )', page.split('\n## Symptoms')[1], re.M)
+    cells = re.findall(r'^(?:> |\| )(`.*?`)(?:$| \| )', page, re.M)
     return [quote.strip('`') for cell in cells for quote in cell.split('<br><br>')]
 
 
@@ -34,28 +35,32 @@ def is_quoted(quote, text):
     return re.search('.*'.join(map(re.escape, quote.split('…'))), text)
 
 
-def faults(page, code):
-    quotes = quotes_of(page)
-    texts = {text_of(source) for source in re.findall(FORMAT, code)}
+def faults(quotes, code):
+    texts = {text_of(source) for source in re.findall(FORMAT, code)} | set(map(os.strerror, errno.errorcode))
     for quote in quotes:
         longest = max(quote.split('…'), key=len)
         if not any(longest in text and is_quoted(quote, text) for text in texts):
             yield f'the code has no message "{quote}"'
     for text in map(text_of, re.findall(LOG_CALL, code)):
         if text != '…' and not any(is_quoted(quote, text) for quote in quotes):
-            yield f'the page lacks the message "{text}"'
+            yield f'the manual lacks the message "{text}"'
 
 
-def missing_errors(page):
+def wrong_errors(page):
     """tests/rules/manual.sh compares the list of errors with the code."""
-    for name in set(re.findall(r'`(E[A-Z]+)`', (ROOT / 'docs/reference/errors.md').read_text())):
-        if f'{os.strerror(getattr(errno, name))} ({name})' not in page:
-            yield f'the page lacks {name}'
+    for text, name in re.findall(r'(?:^\| |<br>)([\w /-]+) \(`(E[A-Z]+)`\)', page, re.M):
+        if text != os.strerror(getattr(errno, name)):
+            yield f'"{text}" is not the text of {name}'
 
 
-assert len(list(faults('\n## Symptoms\n> `an old message`', 'log_line("a new %s", word);'))) == 2, 'planted faults were not found'
-assert list(missing_errors('')), 'missing errors were not found'
+def read(path):
+    return (ROOT / path).read_text()
 
-PAGE = (ROOT / 'docs/troubleshooting.md').read_text()
+
+assert len(list(faults(quotes_of('> `an old message`'), 'log_line("a new %s", word);'))) == 2, 'planted faults were not found'
+assert list(wrong_errors('| Access denied (`EACCES`) |')), 'a wrong text was not found'
+
+QUOTES = quotes_of(read('docs/troubleshooting.md') + read('docs/reference/warnings.md'))
+PLAIN = re.findall(r'^[^#\n].*', read('tests/rules/plain_warnings.txt'), re.M)
 CODE = '\n'.join(path.read_text() for top in ('fs', 'replica', 'proto') for path in (ROOT / top).rglob('*.[ch]'))
-sys.exit('\n'.join([*faults(PAGE, CODE), *missing_errors(PAGE)]) or 0)
+sys.exit('\n'.join([*faults(QUOTES + PLAIN, CODE), *wrong_errors(read('docs/reference/errors.md'))]) or 0)

@@ -12,19 +12,15 @@ PATH=$PACT_BIN:$PATH
 cd "$WORK" || exit 1
 shopt -s nullglob
 
-cp "$root/examples/basic/fair-lock" .
+cp "$root"/examples/basic/{fair-lock,fair_lock.py} .
 {
     echo 'queue=$1 && shift'
     example locks.md '$ lock=' | sed -n 's,=/mnt/pact/locks/backup,=$queue,; s/ echo .*/ "$@"/; s/^\$ //p'
 } >two-lines
-example locks.md 'def fair_lock' >fair_lock.py
-check "the page has Python's file" cmp fair_lock.py "$root/examples/basic/fair_lock.py"
-cat >with_lock.py <<'END'
-import subprocess, sys
-from fair_lock import fair_lock
-with fair_lock(sys.argv[1]):
-    subprocess.run(sys.argv[2:], check=True)
-END
+{
+    echo 'import subprocess, sys'
+    example locks.md 'import fair_lock' | sed "s,'/mnt/pact/locks/backup',sys.argv[1],; s/print(.*/subprocess.run(sys.argv[2:], check=True)/"
+} >with_lock.py
 # Prints the first words of the command that begins with the text.
 shown() { example "$1" "\$ $2" | grep -m 1 -F "\$ $2" | cut -d ' ' -f "2-$(($3 + 1))"; } # PAGE TEXT WORDS
 declare -A locks=(

@@ -1,17 +1,31 @@
 #!/bin/bash
-# Runs every command in the console blocks of README.md and docs/, in order. Each command must print what its page says, and
-# "…" in a page stands for anything. PAGES may name the pages. Each page has its own namespaces: mounts, processes, network.
+# Runs every command in the console blocks of README.md and docs/. Each command must print what its page says, and "…" in a page
+# stands for anything. The README has the tree of the quickstart. The pages of docs/ share the tree of the tour, and run in the
+# order of the index. PAGES may name the pages. Each tree has its own namespaces: mounts, processes, network.
 # Label: default
 set -euo pipefail
 : "${PACT_BIN:?where the programs are}"
 script=$(realpath "$0")
 cd "$(dirname "$0")/../../.."
+
+# tests/rules/manual.sh checks that the index lists every page.
+pages_with_examples() {
+    grep '^| ' docs/README.md | grep -oP '\]\(\K[\w/-]+\.md' | awk '!seen[$0]++ { print "docs/" $0 }' |
+        xargs grep -lx -e '```console' -e '<!-- tests/mount/manual/readme.sh -->'
+}
+
+# Some examples wait in a loop. setsid keeps their job control away from the terminal.
+on_one_tree() { # PAGE...
+    timeout -s KILL 300 unshare --mount --propagation private --net --pid --fork --kill-child --mount-proc \
+        setsid "$script" "$@" || { status=$? && echo "the run of $* has ended with status $status" && exit "$status"; }
+}
+
 if (($# == 0)); then
-    for page in ${PAGES:-README.md $(grep -rlx '```console' docs | sort)}; do
-        # Some examples wait in a loop. setsid keeps their job control away from the terminal.
-        timeout -s KILL 180 unshare --mount --propagation private --net --pid --fork --kill-child --mount-proc \
-            setsid "$script" "$page" || { status=$? && echo "$page has ended with status $status" && exit "$status"; }
+    manual=()
+    for page in ${PAGES:-README.md $(pages_with_examples)}; do
+        if [[ $page == README.md ]]; then on_one_tree "$page"; else manual+=("$page"); fi
     done
+    ((${#manual[@]} == 0)) || on_one_tree "${manual[@]}"
     exit 0
 fi
 root=$PWD page=$1
@@ -27,17 +41,7 @@ rm -rf "$scratch/etc/pactfs"
 mount --bind "$scratch/etc" /etc
 tests/mount/support/loopback_up || exit
 export LC_ALL=C
-[[ $page == README.md ]] || PATH=$PACT_BIN:$PATH
-if [[ $page == README.md ]]; then
-    examples/quickstart >"$scratch/quickstart" 2>&1 || { echo "FAIL: quickstart" && cat "$scratch/quickstart" && exit 1; }
-elif [[ $page != docs/tour.md ]]; then
-    mkdir /mnt/pact /mnt/other
-    export PACTFS_SERVERS=embedded:/var/lib/pactfs
-    pactfs -o session_timeout=4s "$PACTFS_SERVERS" /mnt/pact 2>"$scratch/replica.log"
-    pactfs -o session_timeout=4s,key=/var/lib/pactfs/mount.key "$(</var/lib/pactfs/address)" /mnt/other
-fi
 mkdir "$scratch/home" "$scratch/bin"
-[[ $page == README.md ]] || cd "$scratch/home"
 set +eu +o pipefail -m # A reader's shell has these settings.
 
 # shellcheck source=tests/mount/manual/console.common
@@ -59,12 +63,13 @@ END
     check 'sync /mnt/pact; cat -A /mnt/pact/app/{.pact/data,empty}; rmdir /mnt/pact/folder' all
 }
 
-# Runs the command of the crontab's line, with a job that tries the lock from the other host.
+# Runs the command of the crontab's line. While the job runs, the other host skips its run.
 run_crontab() {
-    printf '#!/bin/sh\nflock -n /mnt/other/report.lock true || echo alone\n' >"$scratch/bin/make-report"
+    local line
+    line=$(grep -F ' * * * ' "$root/README.md" | cut -d ' ' -f 6-)
+    printf '#!/bin/sh\n%s && echo once\n' "$(sed 's,/mnt/pact,/mnt/other,; s,make-report,echo twice,' <<<"$line")" >"$scratch/bin/make-report"
     chmod +x "$scratch/bin/make-report"
-    check 'flock /mnt/pact/report.lock true' '' # The kernel may release the previous lock a moment late.
-    check "$(sed -n '/^```crontab/ { n; p }' "$root/README.md" | cut -d ' ' -f 6- | sed s,/usr/local/bin/,,)" alone
+    check "PATH=${PACT_BIN@Q}:\$PATH $line" once
 }
 
 # A reader runs tests/run, and so this test, while the mounts of the quickstart are still there.
@@ -74,17 +79,35 @@ run_beside_quickstart() {
     check 'cat /mnt/{pact,other}/web.conf' $'workers = 8\nworkers = 8'
 }
 
-commands=0 PATH=$scratch/bin:$PATH
-run_page
-case $page in
-README.md)
+report() { echo "readme: $commands commands print what $page says" && commands=0; }
+
+run_readme() {
+    examples/quickstart >"$scratch/quickstart" 2>&1 || { echo "FAIL: quickstart" && cat "$scratch/quickstart" && exit 1; }
+    run_page
+    ((commands >= 5)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
     run_crontab
     run_beside_quickstart
     check 'examples/quickstart 2>&1 | tail -n 1' 'The mount stays …'
     check 'examples/quickstart --stop; pgrep -a -r D,R,S ^pact' 'Unmounted … with examples/quickstart.'
-    ;;
-docs/from-consul.md) copy_from_consul ;;
-docs/tour.md) check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "tour|three|pactfs"; pgrep -a -r D,R,S ^pact' '' ;;
-esac
-[[ $page != README.md ]] || ((commands >= 5)) || { echo "FAIL: only $commands commands were found in $page" && exit 1; }
-echo "readme: $commands commands print what $page says"
+    report
+}
+
+run_tour() { page=docs/tour.md && run_blocks < <(sed -n "$1p" "$root/docs/tour.md"); } # LINES, as an address of sed
+
+# The tour's first section makes the tree, and its last section removes the tree after all other pages.
+run_manual() { # PAGE...
+    PATH=$PACT_BIN:$PATH
+    cd "$scratch/home" || exit
+    run_tour '1,/^## Files/'
+    for page; do
+        if [[ $page == docs/tour.md ]]; then run_tour '/^## Files/,/^## Cleaning up/'; else run_page; fi
+        [[ $page != docs/from-consul.md ]] || copy_from_consul
+        report
+    done
+    check wait '' # The pages end their jobs, but a job that is still ending keeps its mount busy.
+    run_tour '/^## Cleaning up/,$'
+    check 'find /mnt /var/lib -mindepth 1 -maxdepth 1 | grep -E "other|pact"; pgrep -a -r D,R,S ^pact' ''
+}
+
+commands=0 PATH=$scratch/bin:$PATH
+if [[ $page == README.md ]]; then run_readme; else run_manual "$@"; fi

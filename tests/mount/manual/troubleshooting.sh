@@ -1,5 +1,5 @@
 #!/bin/bash
-# Provokes errors and warnings of docs/troubleshooting.md. The programs must say what the page quotes.
+# Provokes errors and warnings of the manual. The programs must say what the manual quotes.
 # shellcheck disable=SC2016 # Other shells expand those variables.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/quotes.common

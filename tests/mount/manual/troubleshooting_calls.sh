@@ -1,5 +1,5 @@
 #!/bin/bash
-# Provokes the warnings of docs/troubleshooting.md that need a failing or slow system call.
+# Provokes the warnings of the manual that need a failing or slow system call.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/quotes.common
 . "$(dirname "$0")/../support/quotes.common"

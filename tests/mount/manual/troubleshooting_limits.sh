@@ -1,5 +1,5 @@
 #!/bin/bash
-# Provokes the errors and warnings of docs/troubleshooting.md that need a limit to be reached.
+# Provokes the errors and warnings of the manual that need a limit to be reached.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/quotes.common
 . "$(dirname "$0")/../support/quotes.common"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Provokes the warnings of docs/troubleshooting.md that need an unusual or wrong list of members.
+# Provokes the warnings of the manual that need an unusual or wrong list of members.
 . "$(dirname "$0")/../support/setup.common"
 # shellcheck source=tests/mount/support/quotes.common
 . "$(dirname "$0")/../support/quotes.common"

@@ -11,6 +11,5 @@ tested_alerts() { grep -oP 'alertname="\K\w+' alerts_test.yml | sort -u; }
 check "the configuration and the rules are valid" promtool check config prometheus.yml
 check "the rules pass their tests" promtool test rules alerts_test.yml
 check "every alert has a test" diff <(alerts) <(tested_alerts)
-check "pactfs-operations(7) lists every alert" \
-    diff <(alerts) <(grep -oP 'Pactfs\w+' ../../docs/monitoring.md | sort)
+check "every alert says what to do" test "$(grep -c '^ *description:' alerts.yml)" == "$(alerts | wc -l)"
 finish

@@ -21,9 +21,9 @@ for h in 1 2 3 4; do
     ((h < 4)) || continue
     printf '%s\n' "id = $h" 'key = /etc/pactfs/replica.key' \
         'ensemble = 1=10.0.0.1:7281:7181,2=10.0.0.2:7281:7181,3=10.0.0.3:7281:7181' >>"$(disk $h)/etc/pactfs/pactd.conf"
-    follow $h cluster.md 'enable pactd'
+    follow $h by-hand.md 'enable pactd'
 done
-for h in 1 2 3 4; do follow $h cluster.md 'enable pactfs@'; done
+for h in 1 2 3 4; do follow $h by-hand.md 'enable pactfs@'; done
 check "the cluster takes a write" on 1 mkdir -p /mnt/pact/web/before
 survives_reboot "after the setup by hand" 1 2 3
 
