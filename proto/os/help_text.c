@@ -26,6 +26,8 @@ static void print_words(FILE *to, int margin, const char *at, const char *end)
     for (int column = margin; at < end;) {
         const char *word = at + strspn(at, " ");
         const char *word_end = end_of_word(word, end);
+        if (margin + width_of(word, word_end) > COLUMNS)
+            word_end = word + strcspn(word, " \n"); /* No line has room for the whole group. */
         if (column > margin && column + width_of(at, word_end) > COLUMNS) {
             fprintf(to, "\n%*s", margin, "");
             column = margin;

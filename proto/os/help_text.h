@@ -1,7 +1,8 @@
 /* help_text.h - prints the help of the programs in lines of at most 80 columns.
  *
  * A text is UTF-8, and each character takes one column. A line is broken only at a blank outside brackets and
- * parentheses, so a longer stretch without such a blank exceeds the width. The caller checks the stream for errors. */
+ * parentheses, unless no line has room for the whole group. A longer word exceeds the width. The caller checks the
+ * stream for errors. */
 #ifndef PACT_HELP_TEXT_H
 #define PACT_HELP_TEXT_H
 
