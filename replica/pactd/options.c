@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "proto/base/quantity.h"
 #include "proto/net/port.h"
 #include "proto/os/report.h"
 #include "replica/pactd/listen.h"
@@ -70,49 +69,17 @@ static void take_key(const struct raw *raw, struct options *options)
     options->key_file = raw->key;
 }
 
-bool take_flag(const char *name, const char *value)
-{
-    bool is_on = false;
-    if (value && switch_parse(value, &is_on) != ERR_OK)
-        value_error(name, "not yes or no: %s", value);
-    return is_on;
-}
-
-bool milliseconds_parse(struct bytes text, uint32_t low, uint32_t high, uint32_t *ms)
-{
-    uint64_t value;
-    if (duration_parse_in(text, BARE_MILLISECONDS, &value) != ERR_OK || value < low || value > high)
-        return false;
-    *ms = (uint32_t)value;
-    return true;
-}
-
 /* The HTTP port has no authentication, so it listens on loopback unless a host is given. */
 static void take_http(const struct raw *raw, struct options *options)
 {
-    options->http_locks = take_flag("http-locks", raw->http_locks);
     if (options->http_locks && !raw->http)
         value_error("http-locks", "it applies to the status page of --http, which is missing");
     if (raw->http && !address_complete(raw->http, "127.0.0.1", options->http, sizeof options->http))
         value_error("http", "not [HOST:]PORT: %s", raw->http);
 }
 
-static void take_history(const struct raw *raw, struct replica_history *history)
-{
-    const char *span = raw->history, *size = raw->history_size;
-    if (span &&
-        (duration_parse(span, strlen(span), &history->span_ms) != ERR_OK || history->span_ms > LIMIT_HISTORY_MS))
-        value_error("history", "not a time such as 90m, 36h or 7d, of at most ten years: %s", span);
-    if (size && size_parse(size, strlen(size), &history->max_bytes) != ERR_OK)
-        value_error("history-size", "not a size such as 512M or 4G: %s", size);
-    if (size && !span)
-        value_error("history-size", "it is for --history, which is missing");
-}
-
 static void take_recovery(const struct raw *raw, struct options *options)
 {
-    options->adopt = take_flag("adopt", raw->adopt);
-    options->recover = take_flag("recover", raw->recover);
     options->recover_stays = setting_persists("recover");
     options->recover_repeats = raw->recover_repeats;
     options->restore = raw->restore;
@@ -126,7 +93,7 @@ static struct raw gathered;
 const char *options_gather(int argc, char **argv, bool *repairs)
 {
     settings_read(argc, argv, &gathered);
-    *repairs = gathered.adopt || gathered.recover || gathered.restore;
+    *repairs = settings_ask_for_repair();
     return gathered.check ? NULL : gathered.data;
 }
 
@@ -152,20 +119,7 @@ void options_check(struct options *options)
         usage_error("--data is missing");
     if (raw.log_level && !report_parse_level(raw.log_level, &level))
         value_error("log-level", "not error, warn, info or debug: %s", raw.log_level);
-    if (raw.state_version &&
-        !number_parse(raw.state_version, STATE_VERSION_MIN, STATE_VERSION, &options->state_version_max))
-        value_error("state-version", "not a number from %d to %d: %s", STATE_VERSION_MIN, STATE_VERSION,
-                    raw.state_version);
-    if (raw.silence &&
-        !milliseconds_parse(bytes_of_text(raw.silence), SILENCE_MIN_MS, SILENCE_MAX_MS, &options->silence_ms))
-        value_error("silence", "not a number of milliseconds from %d to %d, or such a time with a unit: %s",
-                    SILENCE_MIN_MS, SILENCE_MAX_MS, raw.silence);
-    if (raw.snapshot_every &&
-        !number_parse(raw.snapshot_every, SNAPSHOT_EVERY_MIN, SNAPSHOT_EVERY_MAX, &options->snapshot_every))
-        value_error("snapshot-every", "not a number of entries from %d to %d: %s", SNAPSHOT_EVERY_MIN,
-                    SNAPSHOT_EVERY_MAX, raw.snapshot_every);
-    if (raw.first_epoch && !number_parse(raw.first_epoch, 1, EPOCH_MAX, &options->first_epoch))
-        value_error("first-epoch", "not a number from 1 to %d: %s", EPOCH_MAX, raw.first_epoch);
+    settings_convert(options);
     if (strncmp(raw.data, "~/", 2) == 0)
         value_error("data", "only a shell knows what ~ means: write the full path instead of %s", raw.data);
     if (raw.check)
@@ -178,5 +132,6 @@ void options_check(struct options *options)
     take_key(&raw, options);
     options_take_zookeeper(&raw, options);
     take_http(&raw, options);
-    take_history(&raw, &options->history);
+    if (options->history.max_bytes != 0 && options->history.span_ms == 0)
+        value_error("history-size", "it is for --history, which is missing");
 }

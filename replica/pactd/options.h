@@ -42,6 +42,7 @@ struct options {
     bool http_locks;                             /* its page shows who holds which locks */
     uint32_t first_epoch;                        /* 0 if not given */
     bool listen_given;                           /* --listen was given. */
+    bool zookeeper_require_auth, zookeeper_way_back, zookeeper_await_switch; /* as in struct zk_policy */
     bool adopt, recover;
     bool recover_stays;      /* `recover` is not on the command line */
     uint8_t recover_repeats; /* as in replica_options */

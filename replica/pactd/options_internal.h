@@ -6,16 +6,12 @@
 
 #include "replica/pactd/options.h"
 
-/* The unchecked values of the settings. A setting that was not given is NULL. */
+/* The unchecked values of the settings that are texts. A setting that was not given is NULL. */
 struct raw {
-    char *id, *data, *ensemble, *key, *config, *log_level, *state_version, *silence, *snapshot_every, *listen;
-    char *zookeeper, *zookeeper_timeouts, *zookeeper_plain, *zookeeper_super, *zookeeper_as, *zookeeper_tls;
-    char *zookeeper_cert, *zookeeper_cert_key, *zookeeper_ca, *first_epoch, *http, *http_locks, *restore;
-    char *history, *history_size, *adopt, *recover;
-    char *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble, *zookeeper_sasl, *zookeeper_keytab,
-        *zookeeper_max_write;
-    char *zookeeper_sasl_remove, *zookeeper_sasl_super, *zookeeper_require_auth, *zookeeper_way_back;
-    char *zookeeper_await_switch;
+    char *id, *data, *ensemble, *key, *config, *log_level, *listen, *http, *restore;
+    char *zookeeper, *zookeeper_timeouts, *zookeeper_super, *zookeeper_as, *zookeeper_tls, *zookeeper_max_write;
+    char *zookeeper_cert, *zookeeper_cert_key, *zookeeper_ca, *zookeeper_crl, *zookeeper_words, *zookeeper_ensemble;
+    char *zookeeper_sasl, *zookeeper_keytab, *zookeeper_sasl_remove, *zookeeper_sasl_super;
     char *saved_members;     /* It is no setting: see CONFIG_SETUP_MARK. */
     uint8_t recover_repeats; /* the lines with `recover` in the file after the first */
     bool check;
@@ -23,6 +19,10 @@ struct raw {
 
 /* Fills in `raw`, whose values then last as long as the process. Handles --help and --version. */
 void settings_read(int argc, char **argv, struct raw *raw);
+/* Then stores the other settings in `options`. A wrong value ends the process. */
+void settings_convert(struct options *options);
+/* Returns whether a setting for a repair is given, with any value. */
+bool settings_ask_for_repair(void);
 /* Returns whether a setting is in the file or in the environment, where the next start will find it again. */
 bool setting_persists(const char *name);
 
@@ -31,8 +31,6 @@ __attribute__((format(printf, 1, 2), noreturn)) void usage_error(const char *for
 /* Reports an invalid value and exits with status 2. The message names the option, the variable or the line. */
 __attribute__((format(printf, 2, 3), noreturn)) void value_error(const char *name, const char *format, ...);
 
-/* Parses a switch, where NULL means "no". Any other value ends the process. */
-bool take_flag(const char *name, const char *value);
 /* Parses a time from `low` to `high` ms, in which a number without a unit means milliseconds. */
 bool milliseconds_parse(struct bytes text, uint32_t low, uint32_t high, uint32_t *ms);
 

@@ -175,7 +175,6 @@ static void take_sasl(const struct raw *raw, struct zk_policy *policy)
     struct cyrus_options sasl = {
         .jaas = raw->zookeeper_sasl, .keytab = raw->zookeeper_keytab, .supers = raw->zookeeper_sasl_super};
     char text[512];
-    policy->requires_sasl = take_flag("zookeeper-require-auth", raw->zookeeper_require_auth);
     take_sasl_removals(raw->zookeeper_sasl_remove, &sasl);
     const char *dependent = policy->requires_sasl        ? "zookeeper-require-auth"
                             : sasl.supers                ? "zookeeper-sasl-super"
@@ -207,9 +206,10 @@ static void take_policy(const struct raw *raw, struct options *options)
     policy->ensembles = take_list("zookeeper-ensemble", raw->zookeeper_ensemble);
     take_supers(raw->zookeeper_super, policy);
     take_max_write(raw->zookeeper_max_write, &policy->max_write_bytes);
+    policy->requires_sasl = options->zookeeper_require_auth;
     take_sasl(raw, policy);
-    policy->keeps_way_back = take_flag("zookeeper-way-back", raw->zookeeper_way_back);
-    policy->awaits_switch = take_flag("zookeeper-await-switch", raw->zookeeper_await_switch);
+    policy->keeps_way_back = options->zookeeper_way_back;
+    policy->awaits_switch = options->zookeeper_await_switch;
 }
 
 void options_free_zookeeper(struct options *options)
@@ -229,7 +229,6 @@ void options_free_zookeeper(struct options *options)
 
 void options_take_zookeeper(const struct raw *raw, struct options *options)
 {
-    options->zookeeper_plain = take_flag("zookeeper-plain", raw->zookeeper_plain);
     take_plain(raw, options);
     take_tls(raw, options);
     take_policy(raw, options);

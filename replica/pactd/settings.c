@@ -1,8 +1,9 @@
 /* settings.c - collects pactd's settings from the command line, the environment and the configuration file. The first
- * of these sources that has a setting wins. options.c checks the values. */
+ * of these sources that has a setting wins. Each setting has one row, which also gives its line of the help. */
 #include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,124 +11,140 @@
 #include <sys/stat.h>
 
 #include "proto/base/memory.h"
+#include "proto/base/quantity.h"
 #include "proto/base/text.h"
 #include "proto/os/config.h"
 #include "proto/os/help_text.h"
 #include "proto/os/report.h"
 #include "proto/os/stderr_line.h"
 #include "replica/pactd/options_internal.h"
+#include "replica/state/state.h"
 
-static const char help[] =
+static const char help_start[] =
     "Usage: pactd [--id N] --data DIR --ensemble LIST [OPTION...]\n"
     "\n"
     "Runs a replica of pactfs, which stores the tree and serves mounts. pactd stays in the foreground, logs to "
-    "standard error, and exits cleanly on SIGTERM, SIGINT or SIGHUP.\n"
-    "\n"
-    "Identity and addresses:\n"
-    "  --id N                 this replica's id, from 1 to 255 (default: the member that has this host's name)\n"
-    "  --id ordinal           the number at the end of the host name, plus one: name-0 has the id 1\n"
-    "  --data DIR             the directory for the log and the snapshots; a missing directory is created\n"
-    "  --ensemble LIST        all members, as ID=HOST:PEERPORT:CLIENTPORT[,...]; write an IPv6 address in brackets, as "
-    "in 1=[::1]:7281:7181\n"
-    "  --key FILE             replica.key from `pactctl keygen`; required unless every address is loopback\n"
-    "  --listen HOST          listen on this address instead of the one in LIST; 0.0.0.0 or :: means all\n"
-    "\n"
-    "Configuration and tuning:\n"
-    "  --config FILE          read options from this file, as lines of `name = value`\n"
-    "  --check                test the configuration and exit, without starting the replica\n"
-    "  --log-level LEVEL      error, warn, info (default) or debug\n"
-    "  --state-version N      stay at this state version or below, so that an upgrade can be rolled back\n"
-    "  --silence MS           consider a member down after this much silence (50 to 30000; default: measured)\n"
-    "  --snapshot-every N     write a snapshot after this many log entries (100 to 10000000; default: by size)\n"
-    "  --history TIME         keep at least this much history, such as 36h, for .pact/at and pactctl\n"
-    "  --history-size SIZE    use at most this much disk space for the history (default 1G)\n"
-    "\n"
-    "Monitoring:\n"
-    "  --http [HOST:]PORT     serve /metrics, /health, /ready and a status page (default HOST: 127.0.0.1)\n"
-    "  --http-locks           show locks and hosts on the status page, with the names of files and commands\n"
-    "\n"
-    "Repair (each option takes effect only once):\n"
-    "  --restore FILE         start a new ensemble from this file of `pactctl backup`\n"
-    "  --adopt                record a new address, or take over the data directory of another replica; "
-    "writes that only the lost members acknowledged may be lost\n"
-    "  --recover              continue as an ensemble of one member after the majority is permanently lost; "
-    "writes that only the other members acknowledged are lost\n"
-    "\n";
+    "standard error, and exits cleanly on SIGTERM, SIGINT or SIGHUP.\n";
 
-/* This is a second string, because C11 promises only 4,095 characters for one. */
-static const char help_continued[] =
-    "ZooKeeper clients:\n"
-    "  --zookeeper [HOST:]PORT       serve ZooKeeper clients without TLS (default HOST: where pactd listens)\n"
-    "  --zookeeper-plain             allow that unencrypted port on an address that other hosts can reach\n"
-    "  --zookeeper-timeouts MIN-MAX  the range of their session timeouts in ms (default 4000-300000)\n"
-    "  --zookeeper-max-write SIZE    refuse their larger writes, as ZooKeeper's jute.maxbuffer does (default 17M)\n"
-    "  --zookeeper-way-back          let their new sessions survive `pactctl to-zookeeper`, with guessable passwords\n"
-    "  --zookeeper-await-switch      keep their ports closed until `pactctl from-zookeeper` has converted the tree\n"
-    "  --zookeeper-tls [HOST:]PORT   serve ZooKeeper clients with TLS, on any address\n"
-    "  --zookeeper-cert FILE         the certificate for TLS and any intermediate certificates, in PEM format\n"
-    "  --zookeeper-cert-key FILE     the private key of that certificate, in PEM format\n"
-    "  --zookeeper-ca FILE           require a client certificate that one of these authorities has signed\n"
-    "  --zookeeper-crl FILE          refuse client certificates that are on these revocation lists, in PEM format\n"
-    "  --zookeeper-words LIST        also answer these four-letter commands from other hosts, such as mntr,conf or *\n"
-    "  --zookeeper-ensemble NAMES    disconnect a client that expects an ensemble whose name is not in this list\n"
-    "  --zookeeper-sasl FILE         authenticate clients by SASL, with the section Server of this JAAS file\n"
-    "  --zookeeper-keytab FILE       authenticate clients by Kerberos, with the service keys in FILE\n"
-    "  --zookeeper-sasl-remove LIST  remove these parts from Kerberos principals: host, realm or host,realm\n"
-    "  --zookeeper-sasl-super NAME   give all permissions to the client with this SASL name\n"
-    "  --zookeeper-require-auth      serve only clients that have authenticated by SASL\n"
-    "  --zookeeper-super FILE        give all permissions to the client whose digest, USER:HASH, is in FILE\n"
-    "  --zookeeper-as NAME           restrict clients to the permissions of this principal of `pactctl grant`; "
-    "the common name (CN) of a client certificate can select another principal\n"
-    "  --first-epoch N               start a new ensemble with this epoch, which `pactctl import` prints\n"
+static const char help_end[] =
     "\n"
     "  --help, --version\n"
     "\n"
-    "Each option can also be set in the environment: --log-level is PACTD_LOG_LEVEL. The command line overrides "
-    "the environment, and the environment overrides the file.\n"
+    "Each option can also be set in the environment: --log-level is PACTD_LOG_LEVEL. The command line overrides the "
+    "environment, and the environment overrides the file.\n"
     "\n"
     "Exit status: 0 after a signal, 1 if pactd cannot start or continue, 2 for an invalid option or value.\n";
 
-static const struct setting {
-    const char *name;
-    size_t at; /* the offset of its field in struct raw */
-} settings[] = {{"id", offsetof(struct raw, id)},
-                {"data", offsetof(struct raw, data)},
-                {"ensemble", offsetof(struct raw, ensemble)},
-                {"key", offsetof(struct raw, key)},
-                {"config", offsetof(struct raw, config)},
-                {"log-level", offsetof(struct raw, log_level)},
-                {"state-version", offsetof(struct raw, state_version)},
-                {"silence", offsetof(struct raw, silence)},
-                {"snapshot-every", offsetof(struct raw, snapshot_every)},
-                {"history", offsetof(struct raw, history)},
-                {"history-size", offsetof(struct raw, history_size)},
-                {"listen", offsetof(struct raw, listen)},
-                {"zookeeper", offsetof(struct raw, zookeeper)},
-                {"zookeeper-timeouts", offsetof(struct raw, zookeeper_timeouts)},
-                {"zookeeper-plain", offsetof(struct raw, zookeeper_plain)},
-                {"zookeeper-way-back", offsetof(struct raw, zookeeper_way_back)},
-                {"zookeeper-await-switch", offsetof(struct raw, zookeeper_await_switch)},
-                {"zookeeper-super", offsetof(struct raw, zookeeper_super)},
-                {"zookeeper-as", offsetof(struct raw, zookeeper_as)},
-                {"zookeeper-tls", offsetof(struct raw, zookeeper_tls)},
-                {"zookeeper-cert", offsetof(struct raw, zookeeper_cert)},
-                {"zookeeper-cert-key", offsetof(struct raw, zookeeper_cert_key)},
-                {"zookeeper-ca", offsetof(struct raw, zookeeper_ca)},
-                {"zookeeper-crl", offsetof(struct raw, zookeeper_crl)},
-                {"zookeeper-max-write", offsetof(struct raw, zookeeper_max_write)},
-                {"zookeeper-words", offsetof(struct raw, zookeeper_words)},
-                {"zookeeper-ensemble", offsetof(struct raw, zookeeper_ensemble)},
-                {"zookeeper-sasl", offsetof(struct raw, zookeeper_sasl)},
-                {"zookeeper-keytab", offsetof(struct raw, zookeeper_keytab)},
-                {"zookeeper-sasl-remove", offsetof(struct raw, zookeeper_sasl_remove)},
-                {"zookeeper-sasl-super", offsetof(struct raw, zookeeper_sasl_super)},
-                {"zookeeper-require-auth", offsetof(struct raw, zookeeper_require_auth)},
-                {"http", offsetof(struct raw, http)},
-                {"http-locks", offsetof(struct raw, http_locks)},
-                {"first-epoch", offsetof(struct raw, first_epoch)},
-                {"adopt", offsetof(struct raw, adopt)},
-                {"recover", offsetof(struct raw, recover)},
-                {"restore", offsetof(struct raw, restore)}};
+enum setting_kind { SETTING_TEXT, SETTING_FLAG, SETTING_NUMBER, SETTING_MILLISECONDS, SETTING_DURATION, SETTING_SIZE };
+
+struct setting {
+    const char *name; /* A row without a name is only a line of the help. */
+
+    /* One of the macros below sets these fields. */
+    enum setting_kind kind;
+    const char *value_name; /* The value's name in the help. NULL for a flag. */
+    const char *accepts;    /* It completes the error "not …". */
+    uint64_t least, most;
+    size_t at; /* The offset of the field, in struct raw for a text, and otherwise in struct options. */
+
+    const char *help;
+    bool is_list;   /* Each repeat on the command line adds a line to the value. */
+    bool is_repair; /* Each repair appends such a setting to the file, so a later line replaces an earlier one. */
+};
+
+#define FIELD(type, field, pointer) .at = _Generic(&((type *)NULL)->field, pointer : offsetof(type, field))
+#define VALUE(of_kind, name, text)  .kind = (of_kind), .value_name = (name), .accepts = (text)
+#define RANGE(from, to)             .least = (from), .most = (to)
+
+/* options.c checks a text, because its rules depend on files or on other settings. */
+#define TEXT(field, name) VALUE(SETTING_TEXT, name, NULL), FIELD(struct raw, field, char **)
+#define FLAG(field)       VALUE(SETTING_FLAG, NULL, "yes or no"), FIELD(struct options, field, bool *)
+#define NUMBER(field, name, accepts, from, to)                                                                         \
+    VALUE(SETTING_NUMBER, name, accepts), RANGE(from, to), FIELD(struct options, field, uint32_t *)
+#define MILLISECONDS(field, from, to)                                                                                  \
+    VALUE(SETTING_MILLISECONDS, "MS", "a number of milliseconds"), RANGE(from, to),                                    \
+        FIELD(struct options, field, uint32_t *)
+#define DURATION(field, accepts, most_ms)                                                                              \
+    VALUE(SETTING_DURATION, "TIME", accepts), RANGE(1, most_ms), FIELD(struct options, field, uint64_t *)
+#define SIZE(field, accepts) VALUE(SETTING_SIZE, "SIZE", accepts), FIELD(struct options, field, uint64_t *)
+
+static const struct setting settings[] = {
+    {.help = "\nIdentity and addresses:"},
+    {"id", TEXT(id, "N"), "this replica's id, from 1 to 255 (default: the member that has this host's name)"},
+    {.help = "  --id ordinal           the number at the end of the host name, plus one: name-0 has the id 1"},
+    {"data", TEXT(data, "DIR"), "the directory for the log and the snapshots; a missing directory is created"},
+    {"ensemble", TEXT(ensemble, "LIST"),
+     "all members, as ID=HOST:PEERPORT:CLIENTPORT[,...]; write an IPv6 address in brackets, as in 1=[::1]:7281:7181"},
+    {"key", TEXT(key, "FILE"), "replica.key from `pactctl keygen`; required unless every address is loopback"},
+    {"listen", TEXT(listen, "HOST"), "listen on this address instead of the one in LIST; 0.0.0.0 or :: means all"},
+    {.help = "\nConfiguration and tuning:"},
+    {"config", TEXT(config, "FILE"), "read options from this file, as lines of `name = value`"},
+    {.help = "  --check                test the configuration and exit, without starting the replica"},
+    {"log-level", TEXT(log_level, "LEVEL"), "error, warn, info (default) or debug"},
+    {"state-version", NUMBER(state_version_max, "N", "a number", STATE_VERSION_MIN, STATE_VERSION),
+     "stay at this state version or below, so that an upgrade can be rolled back"},
+    {"silence", MILLISECONDS(silence_ms, SILENCE_MIN_MS, SILENCE_MAX_MS),
+     "consider a member down after this much silence (50 to 30000; default: measured)"},
+    {"snapshot-every", NUMBER(snapshot_every, "N", "a number of entries", SNAPSHOT_EVERY_MIN, SNAPSHOT_EVERY_MAX),
+     "write a snapshot after this many log entries (100 to 10000000; default: by size)"},
+    {"history", DURATION(history.span_ms, "a time such as 90m, 36h or 7d, of at most ten years", LIMIT_HISTORY_MS),
+     "keep at least this much history, such as 36h, for .pact/at and pactctl"},
+    {"history-size", SIZE(history.max_bytes, "a size such as 512M or 4G"),
+     "use at most this much disk space for the history (default 1G)"},
+    {.help = "\nMonitoring:"},
+    {"http", TEXT(http, "[HOST:]PORT"), "serve /metrics, /health, /ready and a status page (default HOST: 127.0.0.1)"},
+    {"http-locks", FLAG(http_locks), "show locks and hosts on the status page, with the names of files and commands"},
+    {.help = "\nRepair (each option takes effect only once):"},
+    {"restore", TEXT(restore, "FILE"), "start a new ensemble from this file of `pactctl backup`", .is_repair = true},
+    {"adopt", FLAG(adopt),
+     "record a new address, or take over the data directory of another replica; writes that only the lost members "
+     "acknowledged may be lost",
+     .is_repair = true},
+    {"recover", FLAG(recover),
+     "continue as an ensemble of one member after the majority is permanently lost; writes that only the other members "
+     "acknowledged are lost",
+     .is_repair = true},
+    {.help = "\nZooKeeper clients:"},
+    {"zookeeper", TEXT(zookeeper, "[HOST:]PORT"),
+     "serve ZooKeeper clients without TLS (default HOST: where pactd listens)"},
+    {"zookeeper-plain", FLAG(zookeeper_plain), "allow that unencrypted port on an address that other hosts can reach"},
+    {"zookeeper-timeouts", TEXT(zookeeper_timeouts, "MIN-MAX"),
+     "the range of their session timeouts in ms (default 4000-300000)"},
+    {"zookeeper-max-write", TEXT(zookeeper_max_write, "SIZE"),
+     "refuse their larger writes, as ZooKeeper's jute.maxbuffer does (default 17M)"},
+    {"zookeeper-way-back", FLAG(zookeeper_way_back),
+     "let their new sessions survive `pactctl to-zookeeper`, with guessable passwords"},
+    {"zookeeper-await-switch", FLAG(zookeeper_await_switch),
+     "keep their ports closed until `pactctl from-zookeeper` has converted the tree"},
+    {"zookeeper-tls", TEXT(zookeeper_tls, "[HOST:]PORT"), "serve ZooKeeper clients with TLS, on any address"},
+    {"zookeeper-cert", TEXT(zookeeper_cert, "FILE"),
+     "the certificate for TLS and any intermediate certificates, in PEM format"},
+    {"zookeeper-cert-key", TEXT(zookeeper_cert_key, "FILE"), "the private key of that certificate, in PEM format"},
+    {"zookeeper-ca", TEXT(zookeeper_ca, "FILE"),
+     "require a client certificate that one of these authorities has signed"},
+    {"zookeeper-crl", TEXT(zookeeper_crl, "FILE"),
+     "refuse client certificates that are on these revocation lists, in PEM format"},
+    {"zookeeper-words", TEXT(zookeeper_words, "LIST"),
+     "also answer these four-letter commands from other hosts, such as mntr,conf or *"},
+    {"zookeeper-ensemble", TEXT(zookeeper_ensemble, "NAMES"),
+     "disconnect a client that expects an ensemble whose name is not in this list"},
+    {"zookeeper-sasl", TEXT(zookeeper_sasl, "FILE"),
+     "authenticate clients by SASL, with the section Server of this JAAS file"},
+    {"zookeeper-keytab", TEXT(zookeeper_keytab, "FILE"),
+     "authenticate clients by Kerberos, with the service keys in FILE"},
+    {"zookeeper-sasl-remove", TEXT(zookeeper_sasl_remove, "LIST"),
+     "remove these parts from Kerberos principals: host, realm or host,realm"},
+    {"zookeeper-sasl-super", TEXT(zookeeper_sasl_super, "NAME"),
+     "give all permissions to the client with this SASL name", .is_list = true},
+    {"zookeeper-require-auth", FLAG(zookeeper_require_auth), "serve only clients that have authenticated by SASL"},
+    {"zookeeper-super", TEXT(zookeeper_super, "FILE"),
+     "give all permissions to the client whose digest, USER:HASH, is in FILE", .is_list = true},
+    {"zookeeper-as", TEXT(zookeeper_as, "NAME"),
+     "restrict clients to the permissions of this principal of `pactctl grant`; the common name (CN) of a client "
+     "certificate can select another principal"},
+    {"first-epoch", NUMBER(first_epoch, "N", "a number", 1, EPOCH_MAX),
+     "start a new ensemble with this epoch, which `pactctl import` prints"},
+};
 enum { SETTINGS = sizeof settings / sizeof *settings };
 
 void usage_error(const char *format, ...)
@@ -139,8 +156,9 @@ void usage_error(const char *format, ...)
     exit(2);
 }
 
-/* Where each effective setting comes from, for error messages. */
+/* The effective value of each setting, and where that value comes from. */
 static struct {
+    char *values[SETTINGS]; /* NULL: not given */
     const char *path;
     unsigned lines[SETTINGS]; /* the line of each setting, from 1; 0: not from the file */
     bool from_environment[SETTINGS];
@@ -150,7 +168,7 @@ static struct {
 static size_t index_of(const char *name)
 {
     size_t i = 0;
-    while (i < SETTINGS && strcmp(name, settings[i].name) != 0)
+    while (i < SETTINGS && (!settings[i].name || strcmp(name, settings[i].name) != 0))
         i++;
     return i;
 }
@@ -161,21 +179,12 @@ bool setting_persists(const char *name)
     return i < SETTINGS && (configured.lines[i] > 0 || configured.from_environment[i]);
 }
 
-/*
- * Adds the value of an option that names superusers to its earlier values, as a further line. Returns false for any
- * other option.
- */
-static bool add_superuser(struct raw *raw, const struct setting *setting, const char *value)
+bool settings_ask_for_repair(void)
 {
-    char **field = setting->at == offsetof(struct raw, zookeeper_super)        ? &raw->zookeeper_super
-                   : setting->at == offsetof(struct raw, zookeeper_sasl_super) ? &raw->zookeeper_sasl_super
-                                                                               : NULL;
-    if (!field)
-        return false;
-    char *before = *field;
-    *field = before ? mem_format("%s\n%s", before, value) : mem_text(value);
-    free(before);
-    return true;
+    for (size_t i = 0; i < SETTINGS; i++)
+        if (settings[i].is_repair && configured.values[i])
+            return true;
+    return false;
 }
 
 /* The caller frees the result. */
@@ -208,39 +217,60 @@ void value_error(const char *name, const char *format, ...)
     exit(2);
 }
 
-static char **field_of(struct raw *raw, const struct setting *setting)
+/* --- the help --- */
+
+/* The caller frees the result. */
+static char *label_of(const struct setting *setting)
 {
-    return (char **)(void *)((char *)raw + setting->at);
+    return setting->value_name ? mem_format("--%s %s", setting->name, setting->value_name)
+                               : mem_format("--%s", setting->name);
 }
 
-/* On the command line, a flag without a value means "yes". */
-static bool is_flag(const struct setting *setting)
+/* Returns the width of the labels from this row up to the next row without a name. */
+static int width_of_labels(size_t first)
 {
-    return setting->at == offsetof(struct raw, zookeeper_plain) ||
-           setting->at == offsetof(struct raw, zookeeper_way_back) ||
-           setting->at == offsetof(struct raw, zookeeper_await_switch) ||
-           setting->at == offsetof(struct raw, zookeeper_require_auth) ||
-           setting->at == offsetof(struct raw, http_locks) || setting->at == offsetof(struct raw, adopt) ||
-           setting->at == offsetof(struct raw, recover);
+    int width = 21; /* The lines of the help that have no setting use this width. */
+    for (size_t i = first; i < SETTINGS && settings[i].name; i++) {
+        char *label = label_of(&settings[i]);
+        width = (int)strlen(label) > width ? (int)strlen(label) : width;
+        free(label);
+    }
+    return width;
 }
 
-/* Each repair appends one of these settings to the file, so a later line replaces an earlier one. */
-static bool is_repair(const struct setting *setting)
+static void print_settings_help(void)
 {
-    return setting->at == offsetof(struct raw, adopt) || setting->at == offsetof(struct raw, recover) ||
-           setting->at == offsetof(struct raw, restore);
+    int width = 0;
+    help_print(stdout, 0, help_start);
+    for (size_t i = 0; i < SETTINGS; i++) {
+        if (!settings[i].name) {
+            help_print(stdout, 0, settings[i].help);
+            width = width_of_labels(i + 1);
+            continue;
+        }
+        char *label = label_of(&settings[i]), *line = mem_format("%-*s  %s", width, label, settings[i].help);
+        help_print(stdout, 2, line);
+        free(line);
+        free(label);
+    }
+    help_print(stdout, 0, help_end);
 }
 
 /* --- the three sources --- */
 
 /* The last value counts, so that a command line can override the options of a wrapper or a unit. */
-static void take_option(struct raw *raw, const struct setting *setting, char *value)
+static void take_option(size_t i, char *value)
 {
-    char **field = field_of(raw, setting);
-    if (*field && strcmp(*field, value) != 0)
-        report(REPORT_WARN, "--%s is given twice, and only the last value counts: %s is ignored", setting->name,
-               *field);
-    *field = value;
+    char *before = configured.values[i];
+    if (settings[i].is_list) {
+        configured.values[i] = before ? mem_format("%s\n%s", before, value) : mem_text(value);
+        free(before);
+        return;
+    }
+    if (before && strcmp(before, value) != 0)
+        report(REPORT_WARN, "--%s is given twice, and only the last value counts: %s is ignored", settings[i].name,
+               before);
+    configured.values[i] = value;
 }
 
 static void read_command_line(int argc, char **argv, struct raw *raw)
@@ -248,19 +278,17 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
     enum { ACTIONS = 3 }; /* These options are not settings, so only the command line has them. */
     struct option options[ACTIONS + SETTINGS + 1] = {
         {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {"check", no_argument, NULL, 'c'}};
-    for (size_t i = 0; i < SETTINGS; i++)
-        options[ACTIONS + i] =
-            (struct option){settings[i].name, is_flag(&settings[i]) ? optional_argument : required_argument, NULL, 0};
+    for (size_t i = 0, count = ACTIONS; i < SETTINGS; i++)
+        if (settings[i].name)
+            options[count++] = (struct option){settings[i].name,
+                                               settings[i].value_name ? required_argument : optional_argument, NULL, 0};
     static char name[] = "pactd", yes[] = "yes";
     int index = 0;
     argv[0] = name; /* getopt uses this name in its messages. */
     for (int option; (option = getopt_long(argc, argv, "", options, &index)) != -1;) {
-        if (option == 0 && add_superuser(raw, &settings[index - ACTIONS], optarg))
-            continue;
         switch (option) {
         case 'h':
-            help_print(stdout, 0, help);
-            help_print(stdout, 0, help_continued);
+            print_settings_help();
             exit(0);
         case 'V':
             puts("pactd " PACT_VERSION);
@@ -269,7 +297,7 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
             raw->check = true;
             break;
         case 0:
-            take_option(raw, &settings[index - ACTIONS], optarg ? optarg : yes);
+            take_option(index_of(options[index].name), optarg ? optarg : yes);
             break;
         default:
             exit(2); /* getopt has printed the error. */
@@ -280,15 +308,16 @@ static void read_command_line(int argc, char **argv, struct raw *raw)
 }
 
 /* Other variables that begin with PACTD_ are ignored, because Kubernetes sets some for a Service named pactd. */
-static void read_environment(struct raw *raw)
+static void read_environment(void)
 {
     for (size_t i = 0; i < SETTINGS; i++) {
+        if (!settings[i].name || configured.values[i])
+            continue;
         char *variable = variable_of(settings[i].name), *value = getenv(variable);
-        char **field = field_of(raw, &settings[i]);
         free(variable);
-        configured.from_environment[i] = !*field && value && *value;
+        configured.from_environment[i] = value && *value;
         if (configured.from_environment[i])
-            *field = value;
+            configured.values[i] = value;
     }
 }
 
@@ -337,37 +366,85 @@ static const char *take_line(struct raw *raw, char *line, unsigned number, char 
     const size_t i = index_of(*name);
     if (i == SETTINGS || strcmp(*name, "config") == 0)
         return "there is no such setting";
-    if (seen[i] && strcmp(seen[i], value) != 0 && !is_repair(&settings[i]))
+    if (seen[i] && strcmp(seen[i], value) != 0 && !settings[i].is_repair)
         return "it was there before, with another value";
     seen[i] = value;
-    char **field = field_of(raw, &settings[i]);
-    if (field == &raw->recover && configured.lines[i] > 0 && ++raw->recover_repeats == UINT8_MAX)
+    if (strcmp(*name, "recover") == 0 && configured.lines[i] > 0 && ++raw->recover_repeats == UINT8_MAX)
         return "there are too many of these lines: delete the earlier ones";
-    if (!*field || configured.lines[i] > 0) {
-        *field = value;
+    if (!configured.values[i] || configured.lines[i] > 0) {
+        configured.values[i] = value;
         configured.lines[i] = number;
     }
     return NULL;
 }
 
-static void read_config(struct raw *raw)
+static void read_config(struct raw *raw, const char *path)
 {
-    char *rest = read_text(raw->config), *name;
+    char *rest = read_text(path), *name;
     const bool is_from_setup = strstr(rest, CONFIG_SETUP_MARK) != NULL;
-    configured.path = raw->config;
+    configured.path = path;
     for (unsigned number = 1; rest; number++) {
         const char *wrong = take_line(raw, strsep(&rest, "\n"), number, &name);
         if (wrong)
-            usage_error("%s, line %u: %s%s%s", raw->config, number, name ? name : "", name ? ": " : "", wrong);
+            usage_error("%s, line %u: %s%s%s", path, number, name ? name : "", name ? ": " : "", wrong);
     }
     if (is_from_setup && configured.lines[index_of("ensemble")] > 0)
-        raw->saved_members = mem_format("%s" CONFIG_SAVED_MEMBERS, raw->config);
+        raw->saved_members = mem_format("%s" CONFIG_SAVED_MEMBERS, path);
 }
 
 void settings_read(int argc, char **argv, struct raw *raw)
 {
     read_command_line(argc, argv, raw);
-    read_environment(raw);
-    if (raw->config)
-        read_config(raw);
+    read_environment();
+    const char *path = configured.values[index_of("config")];
+    if (path)
+        read_config(raw, path);
+    for (size_t i = 0; i < SETTINGS; i++)
+        if (settings[i].name && settings[i].kind == SETTING_TEXT)
+            *(char **)(void *)((char *)raw + settings[i].at) = configured.values[i];
+}
+
+/* --- the values --- */
+
+bool milliseconds_parse(struct bytes text, uint32_t low, uint32_t high, uint32_t *ms)
+{
+    uint64_t value;
+    if (duration_parse_in(text, BARE_MILLISECONDS, &value) != ERR_OK || value < low || value > high)
+        return false;
+    *ms = (uint32_t)value;
+    return true;
+}
+
+/* Returns false for a wrong value. */
+static bool convert_value(const struct setting *setting, const char *value, void *field)
+{
+    switch (setting->kind) {
+    case SETTING_FLAG:
+        return switch_parse(value, field) == ERR_OK;
+    case SETTING_NUMBER:
+        return number_parse(value, (uint32_t)setting->least, (uint32_t)setting->most, field);
+    case SETTING_MILLISECONDS:
+        return milliseconds_parse(bytes_of_text(value), (uint32_t)setting->least, (uint32_t)setting->most, field);
+    case SETTING_DURATION:
+        return duration_parse(value, strlen(value), field) == ERR_OK && *(uint64_t *)field <= setting->most;
+    case SETTING_SIZE:
+        return size_parse(value, strlen(value), field) == ERR_OK;
+    case SETTING_TEXT:
+        break;
+    }
+    return false;
+}
+
+void settings_convert(struct options *options)
+{
+    for (size_t i = 0; i < SETTINGS; i++) {
+        const struct setting *setting = &settings[i];
+        const char *value = configured.values[i];
+        if (!value || setting->kind == SETTING_TEXT || convert_value(setting, value, (char *)options + setting->at))
+            continue;
+        if (setting->kind != SETTING_NUMBER && setting->kind != SETTING_MILLISECONDS)
+            value_error(setting->name, "not %s: %s", setting->accepts, value);
+        value_error(setting->name, "not %s from %" PRIu64 " to %" PRIu64 "%s: %s", setting->accepts, setting->least,
+                    setting->most, setting->kind == SETTING_MILLISECONDS ? ", or such a time with a unit" : "", value);
+    }
 }
