@@ -2,6 +2,8 @@
 
 #include <ctype.h>
 
+#include "fs/options/option_help.h"
+#include "fs/pactctl/command_line.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/help_text.h"
@@ -10,15 +12,9 @@
 
 static void print_options(void)
 {
-    puts("\nOptions:"
-         "\n  -s, --servers SERVERS  HOST:CLIENTPORT[,…] or embedded:DIR; by default"
-         "\n                         $PACTFS_SERVERS, /etc/pactfs/servers, or " DEFAULT_SERVERS
-         "\n  -k, --key FILE         by default $PACTFS_KEY, or /etc/pactfs/mount.key"
-         "\n      --config-dir DIR   use DIR in place of " DEFAULT_CONFIG_DIR
-         "\n  -j, --json             print JSON, one object per line"
-         "\n  -h, --help             print this help"
-         "\n  -V, --version          print the version"
-         "\n\nExit status: 0 on success, 1 on failure, 2 for an invalid command line.");
+    puts("\nOptions:");
+    options_print(shared_options, 2, 0);
+    puts("\nExit status: 0 on success, 1 on failure, 2 for an invalid command line.");
 }
 
 void print_overview(void)
@@ -28,51 +24,50 @@ void print_overview(void)
         [GROUP_LOCKS] = "Locks",     [GROUP_HOSTS] = "Hosts",         [GROUP_KEYS] = "Keys",
         [GROUP_CLUSTER] = "Cluster", [GROUP_ZOOKEEPER] = "ZooKeeper", [GROUP_SHELL] = "Shell"};
     puts(SYNOPSIS);
-    for (enum command_group group = 0; group < GROUPS; group++) {
+    for (enum command_group group = GROUP_READ; group < GROUPS; group++) {
         printf("\n%s:\n", groups[group]);
-        for (const struct command *command = commands; command->run != NULL; command++)
+        for (const struct command *command = commands; command->name != NULL; command++)
             if (command->group == group)
-                printf("  %-15s %s\n", command->help.name, command->help.summary);
+                printf("  %-15s %s\n", command->name, command->summary);
     }
     print_options();
     puts("pactctl help COMMAND explains one command, and pactctl help all explains all.");
 }
 
 /* Returns the command's name behind `prefix`, and the verb if there is one. The caller frees the text. */
-static char *full_name(const char *prefix, const struct command *command, const struct command_help *verb)
+static char *full_name(const char *prefix, const struct command *command, const struct command *verb)
 {
-    return verb != NULL ? mem_format("%s%s %s", prefix, command->help.name, verb->name)
-                        : mem_format("%s%s", prefix, command->help.name);
-}
-
-static const struct command_help *help_of(const struct command *command, const struct command_help *verb)
-{
-    return verb != NULL ? verb : &command->help;
+    return verb != NULL ? mem_format("%s%s %s", prefix, command->name, verb->name)
+                        : mem_format("%s%s", prefix, command->name);
 }
 
 /* Prints the usage behind `prefix`, and the description below the usage. */
-static void print_entry(const char *prefix, const struct command *command, const struct command_help *verb, int indent)
+static void print_entry(const char *prefix, const struct command *command, const struct command *verb, int indent)
 {
-    const struct command_help *help = help_of(command, verb);
-    char *name = full_name(prefix, command, verb);
-    help_print_usage(stdout, name, help->arguments);
-    help_print(stdout, indent, help->summary);
-    help_print(stdout, indent, help->details);
+    const struct command *topic = verb != NULL ? verb : command;
+    /* If the details are a table with a gap of two blanks, the options continue its columns. */
+    const char *gap = strstr(topic->details, "  ");
+    char *name = full_name(prefix, command, verb), *arguments = options_usage(topic->options, topic->operands);
+    help_print_usage(stdout, name, arguments);
+    help_print(stdout, indent, topic->summary);
+    help_print(stdout, indent, topic->details);
+    options_print(topic->options, indent, gap != NULL ? (int)(gap - topic->details) : 0);
+    free(arguments);
     free(name);
 }
 
-static void describe_in_list(const struct command *command, const struct command_help *verb)
+static void describe_in_list(const struct command *command, const struct command *verb)
 {
     print_entry("  ", command, verb, 6);
 }
 
 static void describe_verbs(const struct command *command)
 {
-    for (const struct command_help *verb = command->verbs; verb->name != NULL; verb++)
+    for (const struct command *verb = command->verbs; verb->name != NULL; verb++)
         describe_in_list(command, verb);
 }
 
-void print_help(const struct command *command, const struct command_help *verb)
+void print_help(const struct command *command, const struct command *verb)
 {
     print_entry("usage: pactctl [OPTION]… ", command, verb, 2);
     if (verb == NULL && command->verbs != NULL) {
@@ -81,7 +76,7 @@ void print_help(const struct command *command, const struct command_help *verb)
     }
     char *name = full_name("  pactctl ", command, verb);
     puts("\nExample:");
-    help_print_usage(stdout, name, help_of(command, verb)->example);
+    help_print_usage(stdout, name, verb != NULL ? verb->example : command->example);
     puts("\nFor the options that all commands take, see pactctl --help.");
     free(name);
 }
@@ -89,7 +84,7 @@ void print_help(const struct command *command, const struct command_help *verb)
 void print_all_help(void)
 {
     puts(SYNOPSIS "\n\nCommands:");
-    for (const struct command *command = commands; command->run != NULL; command++) {
+    for (const struct command *command = commands; command->name != NULL; command++) {
         if (command->verbs != NULL)
             describe_verbs(command);
         else
@@ -100,10 +95,10 @@ void print_all_help(void)
 }
 
 /* Returns a text such as "add, remove or set", which the caller frees. */
-static char *join_verbs(const struct command_help *verbs)
+static char *join_verbs(const struct command *verbs)
 {
     char *text = mem_format("%s", verbs->name);
-    for (const struct command_help *verb = verbs + 1; verb->name != NULL; verb++) {
+    for (const struct command *verb = verbs + 1; verb->name != NULL; verb++) {
         char *longer = mem_format("%s%s%s", text, verb[1].name != NULL ? ", " : " or ", verb->name);
         free(text);
         text = longer;
@@ -111,23 +106,15 @@ static char *join_verbs(const struct command_help *verbs)
     return text;
 }
 
-int refuse_arguments(const struct command *command, const struct command_help *verb)
+int refuse_arguments(const struct command *command, const struct command *verb)
 {
     char *name = full_name("", command, verb);
-    char *verbs = verb == NULL && command->verbs != NULL ? join_verbs(command->verbs) : NULL;
-    const char *arguments = verbs != NULL ? verbs : help_of(command, verb)->arguments;
+    const struct command *topic = verb != NULL ? verb : command;
+    char *arguments = topic->verbs != NULL ? join_verbs(topic->verbs) : options_usage(topic->options, topic->operands);
     usage("%s takes %s; see pactctl help %s", name, *arguments != '\0' ? arguments : "nothing", name);
-    free(verbs);
+    free(arguments);
     free(name);
     return EXIT_USAGE;
-}
-
-const struct command_help *find_verb(const struct command *command, const char *name)
-{
-    for (const struct command_help *verb = command->verbs; verb != NULL && verb->name != NULL; verb++)
-        if (name != NULL && strcmp(verb->name, name) == 0)
-            return verb;
-    return NULL;
 }
 
 /* Counts the letters that must be added, removed, replaced or swapped with their neighbour. */
@@ -153,11 +140,11 @@ static size_t edit_distance(const char *typed, const char *name)
 const struct command *find_command(const char *name)
 {
     const char *nearest = "help";
-    for (const struct command *command = commands; command->run != NULL; command++) {
-        if (strcmp(command->help.name, name) == 0)
+    for (const struct command *command = commands; command->name != NULL; command++) {
+        if (strcmp(command->name, name) == 0)
             return command;
-        if (edit_distance(name, command->help.name) < edit_distance(name, nearest))
-            nearest = command->help.name;
+        if (edit_distance(name, command->name) < edit_distance(name, nearest))
+            nearest = command->name;
     }
     if (edit_distance(name, nearest) <= (strlen(name) + 1) / 3)
         usage("no command %s; did you mean %s?", name, nearest);

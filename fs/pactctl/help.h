@@ -7,12 +7,10 @@
 /* Prints one line for each command. */
 void print_overview(void);
 /* `verb` is NULL for the command as a whole, here and below. */
-void print_help(const struct command *command, const struct command_help *verb);
+void print_help(const struct command *command, const struct command *verb);
 void print_all_help(void);
 /* Prints one line with the arguments or the verbs that the command takes. Returns EXIT_USAGE. */
-int refuse_arguments(const struct command *command, const struct command_help *verb);
-/* Returns NULL if `name` is NULL, or if the command has no such verb. */
-const struct command_help *find_verb(const struct command *command, const char *name);
+int refuse_arguments(const struct command *command, const struct command *verb);
 /* Returns the command, or prints a suggestion and returns NULL. */
 const struct command *find_command(const char *name);
 

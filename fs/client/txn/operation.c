@@ -1,13 +1,9 @@
 #include "fs/client/txn/operation.h"
 
-#include <errno.h>
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/base/errors.h"
 #include "proto/base/memory.h"
-#include "proto/base/quantity.h"
 #include "replica/zk/convert/short_name.h"
 
 #define CONTROL_NAME ".pact" /* as in fs/mount/base/control_ino.h */
@@ -26,16 +22,6 @@ struct where where_of(const char *path)
 char *path_refusal(const char *path)
 {
     return *path == '\0' ? mem_format("a path is empty; the root is /") : NULL;
-}
-
-bool parse_number(const char *text, int64_t *number)
-{
-    char *end;
-    if (*text < '0' || *text > '9')
-        return false;
-    errno = 0;
-    *number = strtoll(text, &end, 10);
-    return errno == 0 && *end == '\0';
 }
 
 uint32_t last_name_bytes(struct where at)
@@ -77,115 +63,153 @@ static char *check_create(const struct op_create *op, const char *path)
     return NULL;
 }
 
-static bool parse_pid(const char *text, int32_t *pid)
-{
-    int64_t number;
-    if (!parse_number(text, &number) || number == 0 || number > INT32_MAX)
-        return false;
-    *pid = (int32_t)number;
-    return true;
-}
+/* --- options --- */
 
-static char *parse_create(int count, char **words, struct request *request, struct create_options more)
+static struct operation_options {
+    struct lifetime lifetime;
+    int64_t version, owner;
+    bool is_directory, is_absent;
+} parsed = {.version = NO_VERSION_CHECK};
+
+#define OPTION_VERSION OPTION_NUMBER(parsed.version, 0, INT64_MAX, "N", "a version number of 0 or more")
+
+const struct option_row create_options[] = {
+    {"-d", OPTION_FLAG(parsed.is_directory), "create a directory that has VALUE as its data"},
+    {"-s", OPTION_FLAG(parsed.lifetime.sequential), "append a sequence number to the name"},
+    {"-e", OPTION_FLAG(parsed.lifetime.ephemeral),
+     "create an ephemeral znode, which exists until pactctl is interrupted"},
+    {"-t", OPTION_DURATION(parsed.lifetime.ttl_ms, "TTL", "a duration, such as 30s"),
+     "set a time to live, such as 30s"},
+    {"-c", OPTION_FLAG(parsed.lifetime.container), "create a container"},
+    {0},
+};
+
+const struct option_row set_options[] = {
+    {"--if-version", OPTION_VERSION, "replace the data only if the znode has version N"},
+    {0},
+};
+
+const struct option_row rm_options[] = {
+    {"--if-version", OPTION_VERSION, "delete the znode only if it has version N"},
+    {0},
+};
+
+/* Only a transaction has these options, so no help lists them. */
+static const struct option_row create_line_options[] = {
+    {"-o", OPTION_NUMBER(parsed.owner, 1, INT32_MAX, "PID", "a process ID"), NULL},
+    {.more = create_options},
+};
+
+static const struct option_row check_options[] = {
+    {"--if-version", OPTION_VERSION, NULL},
+    {"--absent", OPTION_FLAG(parsed.is_absent), NULL, .precedes_operand = true},
+    {0},
+};
+
+/* --- requests --- */
+
+char *make_create_request(int count, char **words, struct request *request)
 {
     struct op_create *op = &request->create;
-    bool directory = false;
     *request = (struct request){.kind = OP_CREATE};
-    const char *letters = more.parents != NULL ? "+dsect:p" : more.owner != NULL ? "+dsect:o:" : "+dsect:";
-    for (int c; (c = option_next(count, words, letters, NULL)) != -1;) {
-        if (c == 'd')
-            directory = true;
-        else if (c == 's')
-            op->lifetime.sequential = true;
-        else if (c == 'e' || (c == 'o' && more.owner != NULL && parse_pid(optarg, more.owner)))
-            op->lifetime.ephemeral = true;
-        else if (c == 'c')
-            op->lifetime.container = true;
-        else if (c == 'p' && more.parents != NULL)
-            *more.parents = true;
-        else if (c != 't' || duration_parse(optarg, strlen(optarg), &op->lifetime.ttl_ms) != ERR_OK)
-            return option_refusal(words[0]);
-    }
-    if (count - optind < 1 || count - optind > 2)
+    op->lifetime = parsed.lifetime;
+    op->lifetime.ephemeral |= parsed.owner != 0;
+    if (count < 1 || count > 2)
         return mem_format("create takes a path and at most one value");
-    bool value = count - optind == 2;
-    if (*words[optind] == '\0')
-        return path_refusal(words[optind]);
-    op->at = where_of(words[optind]);
+    bool value = count == 2;
+    if (*words[0] == '\0')
+        return path_refusal(words[0]);
+    op->at = where_of(words[0]);
     if (op->lifetime.sequential && op->at.path.len > 0 && ((const char *)op->at.path.at)[op->at.path.len] == '/')
         op->at.path.len++; /* in that directory, named by its number alone */
-    op->kind = value && !directory && !op->lifetime.container ? KIND_FILE : KIND_DIRECTORY;
+    op->kind = value && !parsed.is_directory && !op->lifetime.container ? KIND_FILE : KIND_DIRECTORY;
     op->lifetime.sequence_at = op->lifetime.sequential ? last_name_bytes(op->at) : 0; /* behind the name */
     if (value)
-        op->data = (struct bytes){words[optind + 1], strlen(words[optind + 1])};
-    return check_create(op, words[optind]);
+        op->data = (struct bytes){words[1], strlen(words[1])};
+    return check_create(op, words[0]);
 }
 
-/* [--if-version N], then exactly `arguments` words, of which optind is the first. */
-static char *parse_version(int count, char **words, int arguments, int64_t *version)
+char *make_set_request(int count, char **words, struct request *request, struct edit *edits)
 {
-    static const struct option options[] = {{"if-version", required_argument, NULL, 'v'}, {0}};
-    *version = NO_VERSION_CHECK;
-    for (int c; (c = option_next(count, words, "+", options)) != -1;)
-        if (c != 'v' || !parse_number(optarg, version))
-            return option_refusal(words[0]);
-    if (count - optind != arguments)
-        return mem_format("%s takes %s", words[0], arguments == 2 ? "a path and a value" : "a path");
-    return path_refusal(words[optind]);
-}
-
-static char *parse_set(int count, char **words, struct request *request, struct edit *edits)
-{
-    int64_t version;
-    char *wrong = parse_version(count, words, 2, &version);
-    if (wrong != NULL)
-        return wrong;
-    const char *value = words[optind + 1];
+    if (count != 2)
+        return mem_text("set takes a path and a value");
+    const char *value = words[1];
     edits[0] = (struct edit){.kind = EDIT_TRUNCATE};
     edits[1] = (struct edit){.kind = EDIT_PUT, .data = {value, strlen(value)}};
     *request = (struct request){.kind = OP_WRITE};
     request->write = (struct op_write){
-        .at = where_of(words[optind]), .version = version, .edits = edits, .count = *value == '\0' ? 1 : 2};
-    return NULL;
+        .at = where_of(words[0]), .version = parsed.version, .edits = edits, .count = *value == '\0' ? 1 : 2};
+    return path_refusal(words[0]);
 }
 
-static char *parse_rm(int count, char **words, struct request *request)
+char *make_rm_request(int count, char **words, struct request *request)
 {
     *request = (struct request){.kind = OP_DELETE};
-    for (int i = 1; i < count && strcmp(words[i], "--") != 0; i++)
-        if (strcmp(words[i], "-r") == 0) /* well-formed ones come to command_rm only: many transactions */
-            return mem_format("rm: -r takes a path alone: no --if-version, and not in a txn");
-    char *wrong = parse_version(count, words, 1, &request->delete.version);
-    if (wrong == NULL)
-        request->delete.at = where_of(words[optind]);
-    return wrong;
+    if (count != 1)
+        return mem_text("rm takes a path");
+    request->delete.at = where_of(words[0]);
+    request->delete.version = parsed.version;
+    return path_refusal(words[0]);
 }
 
-static char *parse_check(int count, char **words, struct request *request)
+static char *make_check_request(int count, char **words, struct request *request)
 {
+    if (count != 1)
+        return mem_text("check takes a path");
+    if (parsed.is_absent && parsed.version != NO_VERSION_CHECK)
+        return mem_text("check takes either --if-version or --absent");
     *request = (struct request){.kind = OP_CHECK};
-    if (count == 3 && strcmp(words[1], "--absent") == 0) {
-        request->check =
-            (struct op_check){.at = where_of(words[2]), .version = NO_VERSION_CHECK, .must_not_exist = true};
-        return NULL;
-    }
-    char *wrong = parse_version(count, words, 1, &request->check.version);
-    if (wrong == NULL)
-        request->check.at = where_of(words[optind]);
-    return wrong;
+    request->check =
+        (struct op_check){.at = where_of(words[0]), .version = parsed.version, .must_not_exist = parsed.is_absent};
+    return parsed.is_absent ? NULL : path_refusal(words[0]);
 }
 
-char *parse_request(int count, char **words, struct request *request, struct edit *edits, struct create_options more)
+/* --- a line of a transaction --- */
+
+static const struct line_kind {
+    const char *name;
+    int op;
+    const struct option_row *options;
+} line_kinds[] = {
+    {"create", OP_CREATE, create_line_options},
+    {"set", OP_WRITE, set_options},
+    {"rm", OP_DELETE, rm_options},
+    {"check", OP_CHECK, check_options},
+    {0},
+};
+
+static bool asks_for_recursion(int count, char **words)
 {
-    optind = 0; /* begin anew */
-    opterr = 0;
-    if (strcmp(words[0], "create") == 0)
-        return parse_create(count, words, request, more);
-    if (strcmp(words[0], "set") == 0)
-        return parse_set(count, words, request, edits);
-    if (strcmp(words[0], "rm") == 0)
-        return parse_rm(count, words, request);
-    if (strcmp(words[0], "check") == 0)
-        return parse_check(count, words, request);
-    return mem_format("%s is none of create, set, rm, check", words[0]);
+    for (int i = 1; i < count && strcmp(words[i], "--") != 0; i++)
+        if (strcmp(words[i], "-r") == 0)
+            return true;
+    return false;
+}
+
+char *parse_request(int count, char **words, struct request *request, struct edit *edits, int32_t *owner)
+{
+    const struct line_kind *kind = line_kinds;
+    while (kind->name != NULL && strcmp(kind->name, words[0]) != 0)
+        kind++;
+    if (kind->name == NULL)
+        return mem_format("%s is none of create, set, rm, check", words[0]);
+    if (kind->op == OP_DELETE && asks_for_recursion(count, words))
+        return mem_text(RECURSIVE_REFUSAL);
+    struct option_parser parser = {0};
+    option_parser_add(&parser, kind->options);
+    parsed = (struct operation_options){.version = NO_VERSION_CHECK};
+    char *wrong = options_parse(&parser, count, words);
+    if (wrong != NULL)
+        return wrong;
+    *owner = (int32_t)parsed.owner;
+    switch (kind->op) {
+    case OP_CREATE:
+        return make_create_request(count - optind, words + optind, request);
+    case OP_WRITE:
+        return make_set_request(count - optind, words + optind, request, edits);
+    case OP_DELETE:
+        return make_rm_request(count - optind, words + optind, request);
+    default:
+        return make_check_request(count - optind, words + optind, request);
+    }
 }

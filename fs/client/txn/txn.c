@@ -1,7 +1,6 @@
 #include "fs/client/txn/txn.h"
 
 #include <ctype.h>
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +31,6 @@ static bool take_whole_value(struct request *op, struct edit *edits, const struc
 
 static char *add_operation(struct txn *txn, char *line, size_t number)
 {
-    static const struct option options[] = {{"if-version", required_argument, NULL, 'v'}, {0}};
     struct words words;
     const char *unsplit = words_split(line, &words);
     if (unsplit != NULL)
@@ -44,10 +42,7 @@ static char *add_operation(struct txn *txn, char *line, size_t number)
     for (char *letter = words.list[0]; *letter != '\0'; letter++)
         *letter = (char)tolower((unsigned char)*letter);
     size_t at = txn->count;
-    char *wrong = find_repeat(words.count, words.list, "t:o:", options);
-    if (wrong == NULL)
-        wrong = parse_request(words.count, words.list, &txn->ops[at], txn->lines[at].edits,
-                              (struct create_options){.owner = &txn->lines[at].owner});
+    char *wrong = parse_request(words.count, words.list, &txn->ops[at], txn->lines[at].edits, &txn->lines[at].owner);
     if (wrong != NULL)
         return wrong;
     if (!take_whole_value(&txn->ops[at], txn->lines[at].edits, &words))

@@ -1,7 +1,6 @@
 /* apply and revert: give a subtree the content of a local directory, of its own past, or of a backup. */
 #include "fs/pactctl/apply/apply.h"
 
-#include <getopt.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <sys/resource.h>
@@ -371,46 +370,65 @@ static bool is_pattern(const char *text)
     return *text != '\0' && strchr("! \t'\"", *text) == NULL && strchr(" \t\r\n", text[strlen(text) - 1]) == NULL;
 }
 
-static bool take_apply_value(struct apply_job *job, int letter)
+static bool parse_exclusion(const char *text, void *field)
 {
-    switch (letter) {
-    case 'x':
-        job->exclusions.patterns[job->exclusions.count++] = optarg;
-        return is_pattern(optarg);
-    case 'i':
-        job->reviewed = optarg;
-        return strspn(optarg, "0123456789abcdefABCDEF") == PLAN_ID_DIGITS && optarg[PLAN_ID_DIGITS] == '\0';
-    case 'B':
-        return parse_change_zxid(optarg, &job->before);
-    case 'u':
-        return undo_parse(optarg, &job->undo);
-    default:
-        return letter != '?';
-    }
+    struct exclusions *exclusions = field;
+    exclusions->patterns = mem_grow(exclusions->patterns, (exclusions->count + 1) * sizeof *exclusions->patterns);
+    exclusions->patterns[exclusions->count++] = text;
+    return is_pattern(text);
 }
 
-static int parse_apply_options(struct apply_job *job, int count, char **words)
+static bool parse_plan_id(const char *text, void *field)
 {
-    static const struct option options[] = {
-        {"delete", no_argument, NULL, 'd'},        {"force", no_argument, NULL, 'f'},
-        {"steps", no_argument, NULL, 's'},         {"to", required_argument, NULL, 't'},
-        {"before", required_argument, NULL, 'B'},  {"from", required_argument, NULL, 'b'},
-        {"undo", required_argument, NULL, 'u'},    {"exclude", required_argument, NULL, 'x'},
-        {"exit-code", no_argument, NULL, 'e'},     {"show-private", no_argument, NULL, 'p'},
-        {"if-plan", required_argument, NULL, 'i'}, {0}};
-    job->exclusions.patterns = mem_array((size_t)count, sizeof *job->exclusions.patterns);
-    for (int c; (c = option_next(count, words, "+n", options)) != -1;) {
-        if (!take_apply_value(job, c))
-            return usage_if(option_refusal(words[0]));
-        job->deletes |= c == 'd';
-        job->sending.force |= c == 'f';
-        job->sending.in_steps |= c == 's' || c == 'u';
-        job->tells_drift |= c == 'e';
-        job->shows_private |= c == 'p';
-        job->sending.only_checks |= c == 'n';
-        job->when = c == 't' ? optarg : job->when;
-        job->backup = c == 'b' ? optarg : job->backup;
-    }
+    *(const char **)field = text;
+    return strspn(text, "0123456789abcdefABCDEF") == PLAN_ID_DIGITS && text[PLAN_ID_DIGITS] == '\0';
+}
+
+static bool parse_before(const char *text, void *field)
+{
+    return parse_change_zxid(text, field);
+}
+
+static bool parse_undo(const char *text, void *field)
+{
+    return undo_parse(text, field);
+}
+
+static struct apply_job parsed;
+
+const struct option_row apply_options[] = {
+    {"-n", OPTION_FLAG(parsed.sending.only_checks), "change nothing; show the plan, with a diff of each text",
+     .usage = "[-n [--exit-code] [--show-private]]"},
+    {"--exit-code", OPTION_FLAG(parsed.tells_drift), "with -n, exit with status 3 if anything differs"},
+    {"--show-private", OPTION_FLAG(parsed.shows_private),
+     "with -n, also show the content of files that others may not read"},
+    {"--delete", OPTION_FLAG(parsed.deletes), "also delete the znodes that DIRECTORY lacks"},
+    {"--exclude", OPTION_CUSTOM(parsed.exclusions, parse_exclusion, "PATTERN", "a pattern, such as *.md or /tests"),
+     "neither copy nor delete the matching names", .is_list = true},
+    {"--if-plan", OPTION_CUSTOM(parsed.reviewed, parse_plan_id, "ID", "the 16 hexadecimal digits that -n has printed"),
+     "go on only if the tree is as it was when -n printed ID"},
+    {"--force", OPTION_FLAG(parsed.sending.force), "delete a znode even if it has a grant or a held lock"},
+    {"--steps", OPTION_FLAG(parsed.sending.in_steps), "use several transactions if one is too small"},
+    {0},
+};
+
+const struct option_row revert_options[] = {
+    {"--before", OPTION_CUSTOM(parsed.before, parse_before, "ZXID", "a zxid, as pactctl log prints it"),
+     "the state before a change that log has printed"},
+    {"--to", OPTION_TEXT(parsed.when, "WHEN", ACCEPTS_MOMENT),
+     "the state after a zxid, or at a time such as -10m or 2026-12-24T18:00"},
+    {"--from", OPTION_TEXT(parsed.backup, "BACKUP", "a backup file"), "the state in a backup"},
+    {"--undo",
+     OPTION_CUSTOM(parsed.undo, parse_undo, "CHANGE",
+                   "[CLUSTER:]ZXID[,ZXID…] in ascending order, as log, apply or revert has printed them"),
+     "invert only one change: a zxid from log, or what apply or revert has printed"},
+    {.more = apply_options, .help = "The other options are as for apply."},
+};
+
+static int begin_job(struct apply_job *job, struct tool *tool)
+{
+    *job = parsed;
+    job->tool = tool;
     return job->tells_drift && !job->sending.only_checks ? usage("--exit-code needs -n") : EXIT_DONE;
 }
 
@@ -428,19 +446,21 @@ static int end_job(struct apply_job *job, int code)
 
 int command_apply(struct tool *tool, int count, char **words)
 {
-    struct apply_job job = {.tool = tool};
-    int code = parse_apply_options(&job, count, words);
-    if (code == EXIT_DONE && (count - optind != 2 || *words[optind] == '\0' || count_sources(&job) > 0))
+    struct apply_job job;
+    int code = begin_job(&job, tool);
+    if (code == EXIT_DONE && (count != 2 || *words[0] == '\0'))
         code = WRONG_ARGUMENTS;
-    job.directory = words[optind];
-    return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[optind + 1]) : code);
+    job.directory = words[0];
+    return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[1]) : code);
 }
 
 int command_revert(struct tool *tool, int count, char **words)
 {
-    struct apply_job job = {.tool = tool, .deletes = true};
-    int code = parse_apply_options(&job, count, words);
-    if (code == EXIT_DONE && (count - optind != 1 || count_sources(&job) != 1 || job.exclusions.count > 0))
+    struct apply_job job;
+    int code = begin_job(&job, tool);
+    job.deletes = true;
+    job.sending.in_steps |= job.undo.count > 0;
+    if (code == EXIT_DONE && (count != 1 || count_sources(&job) != 1 || job.exclusions.count > 0))
         code = WRONG_ARGUMENTS;
-    return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[optind]) : code);
+    return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[0]) : code);
 }

@@ -1,9 +1,10 @@
-/* archive.h - the commands that write and read backups and archives. words[0] is the name of the command, and each
- * returns an exit code. */
+/* archive.h - the commands that write and read backups and archives. tool/command.h describes their functions. */
 #ifndef PACT_ARCHIVE_ARCHIVE_H
 #define PACT_ARCHIVE_ARCHIVE_H
 
 #include "fs/pactctl/tool/pactctl.h"
+
+extern const struct option_row backup_options[], export_options[], import_options[];
 
 int command_backup(struct tool *tool, int count, char **words);
 int command_export(struct tool *tool, int count, char **words);

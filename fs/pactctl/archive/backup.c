@@ -1,5 +1,4 @@
 /* backup: writes the whole tree, as it is at one zxid, to a file that `pactd --restore` reads. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -158,73 +157,66 @@ static int print_latest(const struct tool *tool, const char *directory)
     return EXIT_DONE;
 }
 
-struct backup_options {
+static struct {
     struct source source;
     const char *metrics;
     int64_t retained;
     bool only_checks, finds_latest;
-};
+} parsed;
 
-static int read_options(int count, char **words, struct backup_options *to)
+static bool parse_zxid(const char *text, void *field)
 {
-    static const struct option options[] = {
-        {"check", no_argument, NULL, 'c'},         {"latest", no_argument, NULL, 'l'},
-        {"stale", no_argument, NULL, 's'},         {"retain", required_argument, NULL, 'r'},
-        {"metrics", required_argument, NULL, 'm'}, {"data", required_argument, NULL, 'd'},
-        {"before", required_argument, NULL, 'b'},  {0}};
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        if (c == 'r' && (!parse_number(optarg, &to->retained) || to->retained == 0))
-            return usage("backup: --retain takes a number of at least 1");
-        if (c == 'b') {
-            struct moment moment = {0};
-            if (moment_parse(optarg, &moment) != ERR_OK || moment.zxid == 0)
-                return usage("backup: --before takes a zxid, such as 0x100000005");
-            to->source.before = moment.zxid;
-        }
-        to->metrics = c == 'm' ? optarg : to->metrics;
-        to->source.data = c == 'd' ? optarg : to->source.data;
-        to->source.may_be_stale |= c == 's';
-        to->only_checks |= c == 'c';
-        to->finds_latest |= c == 'l';
-    }
-    return EXIT_DONE;
+    struct moment moment = {0};
+    const bool is_zxid = moment_parse(text, &moment) == ERR_OK && moment.zxid != 0;
+    *(uint64_t *)field = moment.zxid;
+    return is_zxid;
 }
 
-static int check_options(const struct backup_options *given, int arguments)
+const struct option_row backup_options[] = {
+    {"--check", OPTION_FLAG(parsed.only_checks), "only read and verify FILE"},
+    {"--stale", OPTION_FLAG(parsed.source.may_be_stale), "if no majority is left, back up a surviving replica"},
+    {"--data", OPTION_TEXT(parsed.source.data, "DIR", "the data directory of a stopped replica"),
+     "if no replica can start, back up a stopped replica's directory"},
+    {"--before", OPTION_CUSTOM(parsed.source.before, parse_zxid, "ZXID", "a zxid, such as 0x100000005"),
+     "leave out that entry and all later ones"},
+    {"--latest", OPTION_FLAG(parsed.finds_latest), "verify the backup in DIR that was taken last, and print its path"},
+    {"--retain", OPTION_NUMBER(parsed.retained, 1, INT64_MAX, "COUNT", "a number of at least 1"),
+     "add a verified backup to DIR, and keep only the newest COUNT"},
+    {"--metrics", OPTION_TEXT(parsed.metrics, "FILE", "the name of a file"),
+     "write the outcome to FILE, for Prometheus"},
+    {0},
+};
+
+static int check_options(int arguments)
 {
-    const struct source *source = &given->source;
-    const int modes = given->only_checks + given->finds_latest + source->may_be_stale + (source->data != NULL) +
-                      (given->retained > 0);
-    if (given->finds_latest && (modes > 1 || given->metrics != NULL || arguments != 1))
+    const struct source *source = &parsed.source;
+    const int modes = parsed.only_checks + parsed.finds_latest + source->may_be_stale + (source->data != NULL) +
+                      (parsed.retained > 0);
+    if (parsed.finds_latest && (modes > 1 || parsed.metrics != NULL || arguments != 1))
         return usage("backup --latest takes a directory, and no other option");
-    if (given->only_checks && source->may_be_stale)
+    if (parsed.only_checks && source->may_be_stale)
         return usage("backup takes either --check or --stale");
     if (source->before != 0 && source->data == NULL)
         return usage("backup: --before needs --data");
-    if (modes > 1 || arguments != 1 || (given->metrics != NULL && given->retained == 0))
+    if (modes > 1 || arguments != 1 || (parsed.metrics != NULL && parsed.retained == 0))
         return WRONG_ARGUMENTS;
     return EXIT_DONE;
 }
 
 int command_backup(struct tool *tool, int count, char **words)
 {
-    struct backup_options given = {0};
-    int code = read_options(count, words, &given);
-    if (code == EXIT_DONE)
-        code = check_options(&given, count - optind);
+    int code = check_options(count);
     if (code != EXIT_DONE)
         return code;
-    const char *path = words[optind];
-    if (given.finds_latest)
+    const char *path = words[0];
+    if (parsed.finds_latest)
         return print_latest(tool, path);
-    if (given.only_checks)
+    if (parsed.only_checks)
         return check_backup(tool, path);
-    if (given.retained == 0)
-        return take_backup(tool, &given.source, path);
-    code = add_to_series(tool, path, given.retained);
-    if (given.metrics != NULL && series_write_metrics(given.metrics, code == EXIT_DONE) != EXIT_DONE)
+    if (parsed.retained == 0)
+        return take_backup(tool, &parsed.source, path);
+    code = add_to_series(tool, path, parsed.retained);
+    if (parsed.metrics != NULL && series_write_metrics(parsed.metrics, code == EXIT_DONE) != EXIT_DONE)
         return EXIT_FAILED;
     return code;
 }

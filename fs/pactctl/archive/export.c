@@ -1,5 +1,4 @@
 /* export: writes a directory with everything below it as a tar archive. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -51,31 +50,33 @@ static bool is_same_file(const char *backup, const char *archive)
            stat(archive, &other) == 0 && one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
+static struct {
+    const char *when, *backup;
+} parsed;
+
+const struct option_row export_options[] = {
+    {"--at", OPTION_TEXT(parsed.when, "WHEN", ACCEPTS_MOMENT),
+     "export the state after a zxid, or at a time such as -10m or 2026-12-24T18:00"},
+    {"--from", OPTION_TEXT(parsed.backup, "BACKUP", "a backup file"),
+     "read the directory from a backup instead of from the replicas"},
+    {0},
+};
+
 int command_export(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"at", required_argument, NULL, 'a'}, {"from", required_argument, NULL, 'f'}, {0}};
     struct output output;
     struct moment moment = {0};
-    const char *backup = NULL, *when = NULL;
-    int code = EXIT_DONE;
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        if (c == 'f')
-            backup = optarg;
-        else if ((code = parse_moment(optarg, &moment)) != EXIT_DONE)
-            return code;
-        else
-            when = optarg;
-    }
+    const char *backup = parsed.backup, *when = parsed.when;
+    int code = when != NULL ? parse_moment(when, &moment) : EXIT_DONE;
+    if (code != EXIT_DONE)
+        return code;
     if (backup != NULL && when != NULL)
         return usage("export takes either --at or --from");
-    if (count - optind != 1 && count - optind != 2)
+    if (count != 1 && count != 2)
         return WRONG_ARGUMENTS;
     if (backup != NULL && is_same_file(backup, words[count - 1]))
         return usage("%s is the backup itself; give the archive another name", words[count - 1]);
-    struct subtree subtree = {.path = count - optind == 2 ? words[optind] : "/", .when = when, .backup = backup};
+    struct subtree subtree = {.path = count == 2 ? words[0] : "/", .when = when, .backup = backup};
     code = check_path(subtree.path);
     if (code == EXIT_DONE)
         code = output_open(&output, words[count - 1]);

@@ -1,5 +1,4 @@
 /* import: copies the znodes of a ZooKeeper ensemble, from its data files or from a running server. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -452,31 +451,33 @@ static const char *without_end(char *path)
     return path;
 }
 
+static struct import parsed = {.below = ""};
+static bool replaces, deletes;
+
+const struct option_row import_options[] = {
+    {"-f", OPTION_FLAG(replaces), "replace existing znodes"},
+    {"--delete", OPTION_FLAG(deletes), "also delete the znodes below PATH that the ZooKeeper lacks"},
+    {"-n", OPTION_FLAG(parsed.only_look), "change nothing; report what SOURCE contains, and all that would not work"},
+    {"-l", OPTION_TEXT(parsed.log_directory, "DIR", "the directory of ZooKeeper's logs"),
+     "read ZooKeeper's transaction logs from DIR, its dataLogDir"},
+    {"-a", OPTION_TEXT(parsed.auth_file, "FILE", "a file with the credentials for ZooKeeper"),
+     "authenticate to ZooKeeper with the first line of FILE"},
+    {0},
+};
+
 int command_import(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"delete", no_argument, NULL, 'd'}, {0}};
-    struct import import = {.tool = tool, .below = ""};
-    for (int c; (c = option_next(count, words, "+fnl:a:", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        if (c == 'f' && import.existing == EXISTING_REFUSED)
-            import.existing = EXISTING_REPLACED;
-        if (c == 'd')
-            import.existing = EXISTING_REPLACED_OR_DELETED;
-        import.only_look |= c == 'n';
-        if (c == 'l')
-            import.log_directory = optarg;
-        if (c == 'a')
-            import.auth_file = optarg;
-    }
-    if (optind == count || count - optind > 2)
+    struct import import = parsed;
+    import.tool = tool;
+    import.existing = deletes ? EXISTING_REPLACED_OR_DELETED : replaces ? EXISTING_REPLACED : EXISTING_REFUSED;
+    if (count == 0 || count > 2)
         return WRONG_ARGUMENTS;
-    import.source = words[optind];
+    import.source = words[0];
     import.is_live = is_server(import.source);
     if (import.is_live) /* With this default, the clients keep their chroot. */
-        import.below = zk_chroot_of(without_end(words[optind]));
-    if (optind + 1 < count)
-        import.below = without_end(words[optind + 1]);
+        import.below = zk_chroot_of(without_end(words[0]));
+    if (count > 1)
+        import.below = without_end(words[1]);
     if (import.below[0] != '\0' && (import.below[0] != '/' || check_path(import.below) != EXIT_DONE))
         return usage("%s is no absolute path", import.below);
     const bool is_tar = import.auth_file == NULL && import_is_tar(import.source);

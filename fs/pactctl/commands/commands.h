@@ -1,8 +1,13 @@
-/* commands.h - the commands of this folder. words[0] is the name of the command, and each returns an exit code. */
+/* commands.h - the commands of this folder. tool/command.h describes their functions. */
 #ifndef PACT_COMMANDS_COMMANDS_H
 #define PACT_COMMANDS_COMMANDS_H
 
 #include "fs/pactctl/tool/pactctl.h"
+
+extern const struct option_row log_options[], keygen_options[], health_options[], ls_options[], mkdir_options[],
+    create_command_options[], rm_command_options[], watch_options[], lock_options[], elect_options[], hold_options[],
+    grant_options[], rekey_options[], quota_options[];
+extern const struct command member_verbs[];
 
 int command_log(struct tool *tool, int count, char **words);
 int command_keygen(struct tool *tool, int count, char **words);
@@ -20,7 +25,6 @@ int command_txn(struct tool *tool, int count, char **words);
 int command_watch(struct tool *tool, int count, char **words);
 int command_sync(struct tool *tool, int count, char **words);
 int command_sessions(struct tool *tool, int count, char **words);
-int sessions_end(struct tool *tool, const char *id_text);
 int command_locks(struct tool *tool, int count, char **words);
 int command_lock(struct tool *tool, int count, char **words);
 int command_elect(struct tool *tool, int count, char **words);
@@ -34,7 +38,7 @@ int command_principals(struct tool *tool, int count, char **words);
 int command_invitations(struct tool *tool, int count, char **words);
 int command_limits(struct tool *tool, int count, char **words);
 int command_quota(struct tool *tool, int count, char **words);
-int command_member(struct tool *tool, int count, char **words);
+int sessions_end(struct tool *tool, const char *id_text);
 int member_set(struct tool *tool, int count, char **words);
 
 /* --- what these commands share --- */

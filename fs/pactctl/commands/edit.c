@@ -259,9 +259,9 @@ int command_edit(struct tool *tool, int count, char **words)
 {
     struct editing editing = {.tool = tool, .lock = -1};
     struct runner runner;
-    if (count != 2)
+    if (count != 1)
         return WRONG_ARGUMENTS;
-    editing.path = words[1];
+    editing.path = words[0];
     runner_begin(&runner);
     tool->mask = &runner.mask;
     int code = read_node(&editing);

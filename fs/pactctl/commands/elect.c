@@ -1,6 +1,5 @@
 /* elect: runs a command while this process is the leader. It follows ZooKeeper's recipe: each candidate creates an
  * ephemeral, sequential entry in a directory, and the lowest number leads. Other programs can read the leader there. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,18 +18,19 @@ struct election {
     char name[LIMIT_NAME_BYTES + 1];
 };
 
-static int parse_elect(struct election *election, int count, char **words)
+static struct election parsed;
+
+const struct option_row elect_options[] = {
+    {"-d", OPTION_TEXT(parsed.data, "DATA", "the data of the candidate"), "store DATA in this candidate's entry"},
+    {.more = locked_run_options},
+};
+
+static int parse_elect(struct election *election, char **words)
 {
-    for (int c; (c = option_next(count, words, "+d:" LOCKED_RUN_LETTERS, NULL)) != -1;) {
-        if (c == 'd')
-            election->data = optarg;
-        else if (!locked_run_option(&election->locked, c))
-            return usage_if(option_refusal(words[0]));
-    }
-    election->locked.guard.command = command_behind(&words[optind]);
+    election->locked.guard.command = command_behind(words);
     if (election->locked.guard.command == NULL)
         return WRONG_ARGUMENTS;
-    election->locked.path = words[optind];
+    election->locked.path = words[0];
     election->locked.until_ms = NO_LIMIT_MS;
     return check_path(election->locked.path);
 }
@@ -132,8 +132,9 @@ static int win(struct election *election)
 
 int command_elect(struct tool *tool, int count, char **words)
 {
-    struct election election = {0};
-    int code = parse_elect(&election, count, words);
+    struct election election = parsed;
+    (void)count;
+    int code = parse_elect(&election, words);
     if (code != EXIT_DONE)
         return code;
     code = locked_run_open(&election.locked, tool);

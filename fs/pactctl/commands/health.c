@@ -1,5 +1,4 @@
 /* health: reports by its exit status whether the ensemble has a working leader, for monitors and scripts. */
-#include <getopt.h>
 #include <stdio.h>
 
 #include "fs/client/text/status_text.h"
@@ -107,7 +106,7 @@ static json_t *describe_ensemble(const struct message_status *status, FILE *line
 /* What a healthy ensemble must have beside a working leader. */
 struct demands {
     bool is_strict;
-    uint32_t spared; /* the id of a replica that is about to stop; 0: none */
+    int64_t spared; /* the id of a replica that is about to stop; 0: none */
 };
 
 static int judge_status(const struct tool *tool, const struct message_status *status, struct demands demands)
@@ -120,9 +119,9 @@ static int judge_status(const struct tool *tool, const struct message_status *st
     json_t *details = works ? describe_ensemble(status, line) : json_object();
     json_t *attention = list_problems(status, line);
     status_print_cut_links(line, status, "; ", "");
-    const bool is_needed = works && demands.spared != 0 && !status_can_spare(status, demands.spared);
+    const bool is_needed = works && demands.spared != 0 && !status_can_spare(status, (uint32_t)demands.spared);
     if (is_needed)
-        fprintf(line, "; member %u cannot be spared", demands.spared);
+        fprintf(line, "; member %u cannot be spared", (uint32_t)demands.spared);
     list_last_copies(status->notice, line, details);
     fclose(line);
     const bool is_healthy = works && !is_needed && !(demands.is_strict && json_array_size(attention) > 0);
@@ -133,28 +132,26 @@ static int judge_status(const struct tool *tool, const struct message_status *st
     return code;
 }
 
+static struct demands parsed;
+
+const struct option_row health_options[] = {
+    {"--strict", OPTION_FLAG(parsed.is_strict), "also exit with status 1 if a member needs attention"},
+    {"--without", OPTION_NUMBER(parsed.spared, 1, LIMIT_REPLICA_ID, "ID", "the id of a replica"),
+     "also exit with status 1 if that replica cannot be spared"},
+    {0},
+};
+
 int command_health(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"strict", no_argument, NULL, 'S'}, {"without", required_argument, NULL, 'W'}, {0}};
+    (void)words;
     char text[NO_QUORUM_BYTES] = "";
     struct message message;
-    struct demands demands = {0};
-    int64_t id = 0;
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        if (c == 'W' && (!parse_number(optarg, &id) || id == 0 || id > LIMIT_REPLICA_ID))
-            return usage("health: --without takes the id of a replica");
-        demands.is_strict |= c == 'S';
-        demands.spared = (uint32_t)id;
-    }
-    if (count != optind)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
     if (code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY)
-        code = judge_status(tool, &message.status, demands);
+        code = judge_status(tool, &message.status, parsed);
     else if (code == EXIT_DONE)
         code = tell_health(tool, false, text, json_object());
     arena_free(arena);

@@ -1,6 +1,5 @@
 /* hold: runs a command for as long as the caller has a node or a lock in a mount. It needs no key and no replica. */
 #include <errno.h>
-#include <getopt.h>
 #include <linux/magic.h>
 #include <string.h>
 #include <sys/vfs.h>
@@ -11,18 +10,23 @@
 #include "fs/pactctl/commands/commands.h"
 #include "fs/pactctl/tool/pactctl.h"
 
+static bool leaves_orphans;
+
+const struct option_row hold_options[] = {
+    {"-o", OPTION_FLAG(leaves_orphans), "leave the processes running that outlive COMMAND"},
+    {0},
+};
+
 int command_hold(struct tool *tool, int count, char **words)
 {
-    struct guard guard = {.relay = RELAY_TO_CHILD};
+    struct guard guard = {.relay = RELAY_TO_CHILD, .leaves_orphans = leaves_orphans};
     struct statfs filesystem;
     (void)tool;
-    for (int c; (c = option_next(count, words, "+o", NULL)) != -1; guard.leaves_orphans = true)
-        if (c != 'o')
-            return usage_if(option_refusal(words[0]));
-    guard.command = command_behind(&words[optind]);
+    (void)count;
+    guard.command = command_behind(words);
     if (guard.command == NULL)
         return WRONG_ARGUMENTS;
-    const char *path = words[optind];
+    const char *path = words[0];
     enum keeping keeping = KEPT_BY_LOCK; /* A worker of a queue looks for the lock of a script's job. */
     int fd = mount_lease_open(path, &keeping);
     if (fd < 0 || fstatfs(fd, &filesystem) != 0)

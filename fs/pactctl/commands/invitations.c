@@ -71,9 +71,8 @@ static int withdraw_invitation(struct tool *tool, const char *id)
 
 int command_invitations(struct tool *tool, int count, char **words)
 {
-    if (count == 1)
+    if (count == 0)
         return list_invitations(tool);
-    if (count == 3 && strcmp(words[1], "withdraw") == 0)
-        return withdraw_invitation(tool, words[2]);
-    return WRONG_ARGUMENTS;
+    const char *id = operand_after("withdraw", words);
+    return id != NULL ? withdraw_invitation(tool, id) : WRONG_ARGUMENTS;
 }

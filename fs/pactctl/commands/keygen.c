@@ -1,6 +1,5 @@
 /* keygen: makes the key files of an ensemble. */
 #include <errno.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -14,21 +13,24 @@ static json_t *key_path(const char *directory, const char *name)
     return json_text(path, len > 0 && (size_t)len < sizeof path ? (size_t)len : 0);
 }
 
+static const char *earlier_key;
+
+const struct option_row keygen_options[] = {
+    {"--after", OPTION_TEXT(earlier_key, "FILE", "the file replica.key"),
+     "create successors of the replica.key in FILE, which stays valid"},
+    {0},
+};
+
 int command_keygen(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"after", required_argument, NULL, 'a'}, {0}};
     char text[256] = "";
-    const char *before = NULL;
-    for (int c; (c = option_next(count, words, "+", options)) != -1; before = optarg)
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-    if (count - optind != 1)
+    if (count != 1)
         return WRONG_ARGUMENTS;
-    const char *directory = words[optind];
+    const char *directory = words[0];
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
         return fail("%s: %s", directory, strerror(errno));
-    if ((before != NULL ? keys_generate_after(before, directory, text, sizeof text)
-                        : keys_generate(directory, text, sizeof text)) != ERR_OK)
+    if ((earlier_key != NULL ? keys_generate_after(earlier_key, directory, text, sizeof text)
+                             : keys_generate(directory, text, sizeof text)) != ERR_OK)
         return fail("%s", text);
     if (tool->json)
         json_print(json_pack("{s:o,s:o}", "replica_key", key_path(directory, "replica.key"), "mount_key",

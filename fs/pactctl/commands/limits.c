@@ -162,9 +162,9 @@ int command_limits(struct tool *tool, int count, char **words)
     struct message message;
     uint64_t zxid = 0;
     int code = EXIT_DONE;
-    for (int i = 1; i < count && code == EXIT_DONE; i++)
+    for (int i = 0; i < count && code == EXIT_DONE; i++)
         code = parse_limit(words[i], &request.set_limits);
-    if (code == EXIT_DONE && count > 1)
+    if (code == EXIT_DONE && count > 0)
         code = set_limits(tool, &request, &zxid);
     if (code != EXIT_DONE)
         return code;

@@ -145,7 +145,12 @@ static size_t begin_path(struct listing *listing, const char *path)
     return len;
 }
 
-static bool list_all; /* Set by -R. */
+static bool list_all;
+
+const struct option_row ls_options[] = {
+    {"-R", OPTION_FLAG(list_all), "list the whole subtree"},
+    {0},
+};
 
 /* A path that a pattern has matched is printed itself, as in ls(1). Of a literal path only the children are printed. */
 static int list_path(struct tool *tool, const char *path, bool by_pattern)
@@ -176,10 +181,8 @@ static int list_path(struct tool *tool, const char *path, bool by_pattern)
 
 int command_ls(struct tool *tool, int count, char **words)
 {
-    list_all = count > 1 && strcmp(words[1], "-R") == 0;
-    int arguments = count - (list_all ? 2 : 1);
-    if (arguments > 1 || (arguments == 1 && words[count - 1][0] == '-'))
+    if (count > 1)
         return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
-    return code == EXIT_DONE ? each_path(tool, arguments == 1 ? words[count - 1] : "/", list_path) : code;
+    return code == EXIT_DONE ? each_path(tool, count == 1 ? words[0] : "/", list_path) : code;
 }

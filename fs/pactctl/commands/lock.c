@@ -1,5 +1,4 @@
 /* lock: runs a command while holding a lock. It is the same lock that flock(2) takes on a mount. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,54 +17,42 @@
 struct lock_call {
     struct locked_run locked;
     bool shared, at_once;
-    int conflict_code; /* The exit code if the lock is not acquired in time. */
-    struct where at;   /* The file that is being locked. */
-    uint64_t id, lock; /* The znode's id, and the zxid that identifies the lock. */
+    uint64_t wait_ms;      /* The value of -w, or NO_LIMIT_MS. */
+    int64_t conflict_code; /* The exit code if the lock is not acquired in time. */
+    struct where at;       /* The file that is being locked. */
+    uint64_t id, lock;     /* The znode's id, and the zxid that identifies the lock. */
 };
 
 /* --- arguments --- */
 
-static bool parse_seconds(const char *text, uint64_t *ms)
+static struct lock_call parsed = {.wait_ms = NO_LIMIT_MS, .conflict_code = EXIT_FAILED};
+
+static bool parse_seconds(const char *text, void *field)
 {
+    uint64_t *ms = field;
     const uint64_t most_ms = UINT64_C(1000000000000); /* The deadline must not overflow. */
     return duration_parse_in(bytes_of_text(text), BARE_SECONDS, ms) == ERR_OK && *ms < most_ms;
 }
 
-static bool take_lock_option(struct lock_call *call, int c, uint64_t *wait_ms)
-{
-    int64_t number;
-    switch (c) {
-    case 's':
-    case 'x':
-        call->shared = c == 's';
-        return true;
-    case 'n':
-        call->at_once = true;
-        return true;
-    case 'w':
-        return parse_seconds(optarg, wait_ms);
-    case 'E':
-        if (!parse_number(optarg, &number) || number > 255)
-            return false;
-        call->conflict_code = (int)number;
-        return true;
-    default:
-        return locked_run_option(&call->locked, c);
-    }
-}
+const struct option_row lock_options[] = {
+    {"-s", OPTION_FLAG(parsed.shared), "take a shared lock"},
+    {"-x", OPTION_FLAG_OFF(parsed.shared), NULL},
+    {"-n", OPTION_FLAG(parsed.at_once), "give up at once if the lock is not available", .usage = "[-n | -w SECONDS]"},
+    {"-w", OPTION_CUSTOM(parsed.wait_ms, parse_seconds, "SECONDS", "a number of seconds"),
+     "give up after waiting for SECONDS"},
+    {"-E", OPTION_NUMBER(parsed.conflict_code, 0, 255, "STATUS", "an exit status from 0 to 255"),
+     "set the exit status for giving up (default: 1)"},
+    {.more = locked_run_options},
+};
 
-static int parse_lock(struct lock_call *call, int count, char **words)
+static int parse_lock(struct lock_call *call, char **words)
 {
-    uint64_t wait_ms = NO_LIMIT_MS;
-    for (int c; (c = option_next(count, words, "+sxnw:E:" LOCKED_RUN_LETTERS, NULL)) != -1;)
-        if (!take_lock_option(call, c, &wait_ms))
-            return usage_if(option_refusal(words[0]));
-    char *const *command = command_behind(&words[optind]);
+    char *const *command = command_behind(words);
     if (command == NULL)
         return WRONG_ARGUMENTS;
-    call->locked.path = words[optind];
-    call->locked.until_ms = wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + wait_ms;
-    call->at_once |= wait_ms == 0;
+    call->locked.path = words[0];
+    call->locked.until_ms = call->wait_ms == NO_LIMIT_MS ? NO_LIMIT_MS : clock_boot_ms() + call->wait_ms;
+    call->at_once |= call->wait_ms == 0;
     call->locked.guard.command = command;
     return check_path(call->locked.path);
 }
@@ -222,7 +209,7 @@ static int take_locks(struct lock_call *call)
 static int tell_refusal(const struct lock_call *call, int code)
 {
     if (code == ERR_LOCKED)
-        return call->conflict_code;
+        return (int)call->conflict_code;
     if (code == ERR_INTERRUPTED) /* locked_run_close ends the process with the same signal. */
         return EXIT_FAILED;
     if (code == ERR_NOT_SUPPORTED)
@@ -242,8 +229,9 @@ static void export_token(struct lock_call *call)
 
 int command_lock(struct tool *tool, int count, char **words)
 {
-    struct lock_call call = {.conflict_code = EXIT_FAILED};
-    int code = parse_lock(&call, count, words);
+    struct lock_call call = parsed;
+    (void)count;
+    int code = parse_lock(&call, words);
     if (code != EXIT_DONE)
         return code;
     code = locked_run_open(&call.locked, tool);

@@ -1,7 +1,5 @@
 #include "fs/pactctl/commands/locked_run.h"
 
-#include <getopt.h>
-
 #include "fs/pactctl/commands/local_mounts.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/quantity.h"
@@ -41,25 +39,35 @@ static void on_held_state(void *arg, enum client_state state, uint64_t session)
     runner_wake(&locked->guard.runner);
 }
 
-bool locked_run_option(struct locked_run *locked, int letter)
+static struct {
+    uint32_t timeout_ms; /* The timeout of the session, or 0 for the default. */
+    bool leaves_orphans, ignores_mounts;
+} parsed;
+
+static bool parse_session_timeout(const char *text, void *field)
 {
     uint64_t ms = 0;
-    locked->guard.leaves_orphans |= letter == 'o';
-    locked->ignores_mounts |= letter == 'm';
-    if (letter != 't')
-        return letter == 'o' || letter == 'm';
-    const bool is_time = duration_parse_in(bytes_of_text(optarg), BARE_SECONDS, &ms) == ERR_OK;
-    locked->timeout_ms = (uint32_t)ms;
+    const bool is_time = duration_parse_in(bytes_of_text(text), BARE_SECONDS, &ms) == ERR_OK;
+    *(uint32_t *)field = (uint32_t)ms;
     return is_time && ms >= LIMIT_SESSION_TIMEOUT_MIN_MS && ms <= LIMIT_SESSION_TIMEOUT_MAX_MS;
 }
+
+const struct option_row locked_run_options[] = {
+    {"-t", OPTION_CUSTOM(parsed.timeout_ms, parse_session_timeout, "TIME", "a duration from 1s to 300s"),
+     "set the timeout of the session (1s to 300s; default 10s)"},
+    {"-o", OPTION_FLAG(parsed.leaves_orphans), "leave the processes running that outlive COMMAND"},
+    {"-m", OPTION_FLAG(parsed.ignores_mounts), "do not wait until this host's mounts are up to date"},
+    {0},
+};
 
 int locked_run_open(struct locked_run *locked, struct tool *tool)
 {
     const struct client_events events = {
         .arg = locked, .changes = on_held_changes, .resync = on_held_resync, .state = on_held_state};
     locked->tool = tool;
+    locked->guard.leaves_orphans = parsed.leaves_orphans;
     const int code = guard_begin(&locked->guard);
-    tool->session_timeout_ms = locked->timeout_ms;
+    tool->session_timeout_ms = parsed.timeout_ms;
     tool->mask = &locked->guard.runner.mask;
     return code != EXIT_DONE ? code : connect_without_tree(tool, FOR_WRITES, &events);
 }
@@ -111,10 +119,10 @@ int locked_run_command(struct locked_run *locked, int (*look)(void *arg), void *
     struct runner *runner = &locked->guard.runner;
     struct client_info info;
     client_info(locked->tool->client, &info);
-    if (!locked->ignores_mounts && local_mounts_sync(runner, info.cluster, true) != ERR_OK)
+    if (!parsed.ignores_mounts && local_mounts_sync(runner, info.cluster, true) != ERR_OK)
         return EXIT_FAILED;
     const int code = guard_run(&locked->guard, locked->path, renew_in_session, &(struct renewal){locked, look, arg});
-    if (!locked->ignores_mounts && !atomic_load(&locked->expired))
+    if (!parsed.ignores_mounts && !atomic_load(&locked->expired))
         (void)local_mounts_sync(runner, info.cluster, false);
     return code;
 }

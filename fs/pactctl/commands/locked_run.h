@@ -11,17 +11,14 @@
 struct locked_run {
     struct tool *tool;
     struct guard guard;
-    uint32_t timeout_ms; /* The timeout of the session, or 0 for the default. */
-    bool ignores_mounts;
     const char *path;
     uint64_t until_ms;     /* The deadline for acquiring it, or NO_LIMIT_MS. */
     _Atomic uint64_t node; /* Changes to this znode, its locks or its children wake the runner. */
     _Atomic bool expired;  /* The session has expired. */
 };
 
-#define LOCKED_RUN_LETTERS "t:om"
-/* Takes one of those options, and returns false for another option or a bad value. */
-bool locked_run_option(struct locked_run *locked, int letter);
+/* The options that both commands take. */
+extern const struct option_row locked_run_options[];
 
 /* Opens the session. Returns EXIT_DONE, or prints a message and returns another exit code. */
 int locked_run_open(struct locked_run *locked, struct tool *tool);

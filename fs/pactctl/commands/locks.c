@@ -44,7 +44,7 @@ int command_locks(struct tool *tool, int count, char **words)
     (void)words;
     struct reply reply = {0};
     const char *path = NULL; /* of the znode whose locks come next */
-    if (count != 1)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_LOCKS, &reply);
     const int session_digits = count_session_digits(reply);

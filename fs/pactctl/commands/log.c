@@ -1,5 +1,4 @@
 /* log: lists who changed what. The replica answers in pages, and each query goes on where the last page ended. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -149,28 +148,30 @@ static int parse_since(const char *text, struct moment *moment)
     return is_age ? EXIT_DONE : parse_moment(text, moment);
 }
 
+static struct {
+    const char *since;
+    bool is_recursive, follows;
+} parsed;
+
+const struct option_row log_options[] = {
+    {"-r", OPTION_FLAG(parsed.is_recursive), "list the changes of the whole subtree"},
+    {"--since", OPTION_TEXT(parsed.since, "WHEN", ACCEPTS_MOMENT),
+     "begin after a zxid, or at a time such as -10m or 2026-12-24T18:00"},
+    {"--follow", OPTION_FLAG(parsed.follows), "wait for further changes"},
+    {0},
+};
+
 int command_log(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"since", required_argument, NULL, 'S'}, {"follow", no_argument, NULL, 'F'}, {0}};
-    struct listing listing = {.tool = tool, .query = {.kind = QUERY_AUDIT}};
-    bool is_recursive = false;
-    int code = EXIT_DONE;
-    for (int c; code == EXIT_DONE && (c = option_next(count, words, "+r", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        is_recursive |= c == 'r';
-        listing.query.follows |= c == 'F';
-        if (c == 'S')
-            code = parse_since(optarg, &listing.query.moment);
-    }
+    struct listing listing = {.tool = tool, .query = {.kind = QUERY_AUDIT, .follows = parsed.follows}};
+    int code = parsed.since != NULL ? parse_since(parsed.since, &listing.query.moment) : EXIT_DONE;
     if (code != EXIT_DONE)
         return code;
-    if (count - optind > 1)
+    if (count > 1)
         return WRONG_ARGUMENTS;
-    listing.path = optind < count ? words[optind] : "/";
+    listing.path = count > 0 ? words[0] : "/";
     listing.query.at = where_of(listing.path);
-    listing.query.depth = is_recursive || optind == count ? QUERY_ALL_BELOW : 1;
+    listing.query.depth = parsed.is_recursive || count == 0 ? QUERY_ALL_BELOW : 1;
     if (listing.query.follows)
         exit_on_signals();
     code = check_path(listing.path);

@@ -59,31 +59,6 @@ static int read_member(struct requested_change *change)
                   : usage("not ID=HOST:PEERPORT:CLIENTPORT: %s", change->spec);
 }
 
-static int read_words(int count, char **words, struct requested_change *change)
-{
-    static const char *const verbs[] = {[MEMBER_ADD] = "add", [MEMBER_REMOVE] = "remove", [MEMBER_REPLACE] = "replace"};
-    const char *rest[2] = {NULL, NULL};
-    size_t found = 0;
-    *change = (struct requested_change){.outlook = "; it is in the list, and joins as soon as it can"};
-    for (int i = 1; i < count; i++) {
-        if (strcmp(words[i], "--observer") == 0)
-            change->op.observes = true;
-        else if (words[i][0] == '-' || found == 2)
-            return WRONG_ARGUMENTS;
-        else
-            rest[found++] = words[i];
-    }
-    for (int verb = MEMBER_ADD; found == 2 && verb <= MEMBER_REPLACE; verb++)
-        if (strcmp(rest[0], verbs[verb]) == 0)
-            change->op.change = (enum member_change)verb;
-    if (change->op.change == 0)
-        return WRONG_ARGUMENTS;
-    if (change->op.observes && change->op.change != MEMBER_ADD)
-        return usage("member: --observer can be used only with add");
-    change->spec = rest[1];
-    return read_member(change);
-}
-
 /* --- the change --- */
 
 const char *member_error_text(enum member_change change, int code)
@@ -317,12 +292,21 @@ static void update_server_file(struct tool *tool)
     arena_free(arena);
 }
 
-int command_member(struct tool *tool, int count, char **words)
+static bool adds_observer;
+
+static const struct option_row add_options[] = {
+    {"--observer", OPTION_FLAG(adds_observer), "add a member that never votes"},
+    {0},
+};
+
+static int change_one_member(struct tool *tool, int count, char **words, enum member_change kind)
 {
-    struct requested_change change;
-    if (count > 1 && strcmp(words[1], "set") == 0)
-        return member_set(tool, count - 1, words + 1);
-    int code = read_words(count, words, &change);
+    if (count != 1)
+        return WRONG_ARGUMENTS;
+    struct requested_change change = {.op = {.change = kind, .observes = adds_observer},
+                                      .spec = words[0],
+                                      .outlook = "; it is in the list, and joins as soon as it can"};
+    int code = read_member(&change);
     if (code == EXIT_DONE)
         code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE)
@@ -337,3 +321,30 @@ int command_member(struct tool *tool, int count, char **words)
         member_advise_rotation();
     return code;
 }
+
+static int verb_add(struct tool *tool, int count, char **words)
+{
+    return change_one_member(tool, count, words, MEMBER_ADD);
+}
+
+static int verb_remove(struct tool *tool, int count, char **words)
+{
+    return change_one_member(tool, count, words, MEMBER_REMOVE);
+}
+
+static int verb_replace(struct tool *tool, int count, char **words)
+{
+    return change_one_member(tool, count, words, MEMBER_REPLACE);
+}
+
+const struct command member_verbs[] = {
+    {"add", verb_add, add_options, GROUP_NONE, "ID=HOST:PEERPORT:CLIENTPORT [--observer]",
+     "Add a member, and wait until it has caught up.", "", .example = "4=10.0.0.4:7281:7181"},
+    {"remove", verb_remove, NULL, GROUP_NONE, "ID", "Remove a member.", "", .example = "4"},
+    {"replace", verb_replace, NULL, GROUP_NONE, "ID=HOST:PEERPORT:CLIENTPORT",
+     "Give a member's id to a new replica, and wait until it has caught up.", "", .example = "3=10.0.0.9:7281:7181"},
+    {"set", member_set, NULL, GROUP_NONE, "ID=HOST:PEERPORT:CLIENTPORT[,…]",
+     "Add and remove voters until they are those of the list.", "The command does not wait for a new member.",
+     .example = "1=a:7281:7181,2=b:7281:7181,3=c:7281:7181"},
+    {0},
+};

@@ -144,9 +144,9 @@ int member_set(struct tool *tool, int count, char **words)
 {
     struct membership wanted = {0};
     struct removals removals = {0};
-    if (count != 2)
+    if (count != 1)
         return WRONG_ARGUMENTS;
-    int code = read_voters(words[1], &wanted);
+    int code = read_voters(words[0], &wanted);
     if (code == EXIT_DONE)
         code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code == EXIT_DONE)

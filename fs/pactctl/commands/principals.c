@@ -1,5 +1,4 @@
 /* grant, revoke, rekey and principals: manage the principals, their permissions and their keys. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -68,7 +67,7 @@ int command_principals(struct tool *tool, int count, char **words)
     (void)words;
     struct reply reply = {0};
     struct query_item item;
-    if (count != 1)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_PRINCIPALS, &reply);
     if (code == EXIT_DONE && !tool->json)
@@ -119,8 +118,8 @@ int command_whoami(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
     struct query_item item = {0};
-    const char *path = count == 2 ? words[1] : "/";
-    if (count > 2)
+    const char *path = count == 1 ? words[0] : "/";
+    if (count > 1)
         return WRONG_ARGUMENTS;
     if (check_path(path) != EXIT_DONE)
         return EXIT_USAGE;
@@ -194,8 +193,9 @@ int principal_submit(struct tool *tool, const struct request *request, const cha
     return principal_report(tool, &result, name);
 }
 
-static bool parse_user(const char *text, struct op_grant *op)
+static bool parse_user(const char *text, void *field)
 {
+    struct op_grant *op = field;
     int64_t uid, gid;
     char first[16] = "";
     size_t len = strcspn(text, ":");
@@ -248,66 +248,69 @@ int principal_parse_grant(int count, char **words, struct request *request)
     return check_path(words[1]);
 }
 
+/* The options of grant and rekey. */
+static struct {
+    struct op_grant user;
+    const char *key_path;
+    bool ends_old;
+} parsed;
+
+const struct option_row grant_options[] = {
+    {"--as", OPTION_CUSTOM(parsed.user, parse_user, "UID:GID", "UID:GID as numbers"),
+     "make all requests of the principal act as this user"},
+    {"--key-out", OPTION_TEXT(parsed.key_path, "FILE", "the name of a new file"),
+     "write the key of a new principal to FILE"},
+    {0},
+};
+
 int command_grant(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"as", required_argument, NULL, 'a'}, {"key-out", required_argument, NULL, 'k'}, {0}};
-    struct request request = {.kind = OP_GRANT};
-    const char *key_path = NULL;
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == 'k')
-            key_path = optarg;
-        else if (c != 'a' || !parse_user(optarg, &request.grant))
-            return usage_if(option_refusal(words[0]));
-    }
-    words += optind;
-    const int code = principal_parse_grant(count - optind, words, &request);
-    return code == EXIT_DONE ? run_grant(tool, words, &request, key_path) : code;
+    struct request request = {.kind = OP_GRANT, .grant = parsed.user};
+    const int code = principal_parse_grant(count, words, &request);
+    return code == EXIT_DONE ? run_grant(tool, words, &request, parsed.key_path) : code;
 }
 
 int command_revoke(struct tool *tool, int count, char **words)
 {
     struct item_principal info;
     bool known;
-    if (count != 2 && count != 3)
+    if (count != 1 && count != 2)
         return WRONG_ARGUMENTS;
-    if (count == 3 && check_path(words[2]) != EXIT_DONE)
+    if (count == 2 && check_path(words[1]) != EXIT_DONE)
         return EXIT_USAGE;
-    int code = principal_look_up(tool, words[1], &known, &info);
+    int code = principal_look_up(tool, words[0], &known, &info);
     if (code != EXIT_DONE)
         return code;
     if (!known)
-        return fail("%s: no such principal", words[1]);
-    struct request request = {.kind = OP_REVOKE, .revoke = {.name = bytes_of_text(words[1])}};
-    if (count == 3)
-        request.revoke.at = where_of(words[2]);
-    return principal_submit(tool, &request, words[1]);
+        return fail("%s: no such principal", words[0]);
+    struct request request = {.kind = OP_REVOKE, .revoke = {.name = bytes_of_text(words[0])}};
+    if (count == 2)
+        request.revoke.at = where_of(words[1]);
+    return principal_submit(tool, &request, words[0]);
 }
+
+const struct option_row rekey_options[] = {
+    {"--key-out", OPTION_TEXT(parsed.key_path, "FILE", "the name of a new file"),
+     "create a new key; the old key stays valid"},
+    {"--end-old", OPTION_FLAG(parsed.ends_old), "revoke the old key, once all hosts have the new key"},
+    {0},
+};
 
 int command_rekey(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"key-out", required_argument, NULL, 'k'}, {"end-old", no_argument, NULL, 'e'}, {0}};
     struct item_principal info;
-    const char *key_path = NULL;
-    bool end = false, known;
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        end |= c == 'e';
-        key_path = c == 'k' ? optarg : key_path;
-    }
-    if (count - optind != 1 || end == (key_path != NULL))
+    bool known;
+    if (count != 1 || parsed.ends_old == (parsed.key_path != NULL))
         return WRONG_ARGUMENTS;
-    const char *name = words[optind];
+    const char *name = words[0];
     int code = principal_look_up(tool, name, &known, &info);
     if (code != EXIT_DONE)
         return code;
     if (!known)
         return fail("%s: no such principal", name);
-    if (end && info.granted_keys == 0)
+    if (parsed.ends_old && info.granted_keys == 0)
         return fail("%s has no newer key; create one with --key-out FILE first", name);
     struct request request = {.kind = OP_REKEY, .rekey = {.name = bytes_of_text(name)}};
-    return end ? principal_submit(tool, &request, name)
-               : new_key_submit(tool, &request, name, key_path, KEY_NEW_OR_PENDING);
+    return parsed.ends_old ? principal_submit(tool, &request, name)
+                           : new_key_submit(tool, &request, name, parsed.key_path, KEY_NEW_OR_PENDING);
 }

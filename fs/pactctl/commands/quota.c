@@ -1,5 +1,4 @@
 /* quota: prints or sets the quota of a directory, as its file .pact/quota does in a mount. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -66,16 +65,17 @@ static int show_quota(struct tool *tool, const char *path)
     return EXIT_DONE;
 }
 
+/* With this empty table, a word that begins with a dash is refused as an option. */
+const struct option_row quota_options[] = {{0}};
+
 int command_quota(struct tool *tool, int count, char **words)
 {
     struct request request = {.kind = OP_SET_QUOTA};
     struct result result;
-    if (option_next(count, words, "+", NULL) != -1)
-        return usage_if(option_refusal(words[0]));
-    const bool sets = count - optind == 3;
-    if (sets ? !read_quota(words + optind + 1, &request.set_quota) : count - optind != 1)
+    const bool sets = count == 3;
+    if (sets ? !read_quota(words + 1, &request.set_quota) : count != 1)
         return WRONG_ARGUMENTS;
-    const char *path = words[optind];
+    const char *path = words[0];
     if (check_path(path) != EXIT_DONE)
         return EXIT_USAGE;
     request.set_quota.at = where_of(path);

@@ -1,5 +1,4 @@
 /* The reading commands but ls. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,10 +81,10 @@ static int stat_path(struct tool *tool, const char *path, bool by_pattern)
 
 int command_stat(struct tool *tool, int count, char **words)
 {
-    if (count != 2)
+    if (count != 1)
         return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
-    return code == EXIT_DONE ? each_path(tool, words[1], stat_path) : code;
+    return code == EXIT_DONE ? each_path(tool, words[0], stat_path) : code;
 }
 
 /* `path` is NULL if the user has named the znode without wildcards. */
@@ -114,10 +113,10 @@ static int get_path(struct tool *tool, const char *path, bool by_pattern)
 
 int command_get(struct tool *tool, int count, char **words)
 {
-    if (count != 2)
+    if (count != 1)
         return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
-    return code == EXIT_DONE ? each_path(tool, words[1], get_path) : code;
+    return code == EXIT_DONE ? each_path(tool, words[0], get_path) : code;
 }
 
 /* --- sync, sessions, digest --- */
@@ -128,7 +127,7 @@ int command_sync(struct tool *tool, int count, char **words)
     (void)words;
     struct reply reply = {0};
     struct query_item item = {0};
-    if (count != 1)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_STATE, &reply);
     reply_next(&reply, &item);
@@ -183,9 +182,10 @@ static bool has_verified_session(struct reply reply)
 int command_sessions(struct tool *tool, int count, char **words)
 {
     struct reply reply = {0};
-    if (count == 3 && strcmp(words[1], "end") == 0)
-        return sessions_end(tool, words[2]);
-    if (count != 1)
+    const char *id = operand_after("end", words);
+    if (id != NULL)
+        return sessions_end(tool, id);
+    if (count != 0)
         return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_SESSIONS, &reply);
     const bool tells_verified = has_verified_session(reply);
@@ -204,7 +204,7 @@ int command_digest(struct tool *tool, int count, char **words)
     struct reply reply = {0};
     struct query_item item = {0};
     char text[17];
-    if (count != 1)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_STATE, &reply);
     reply_next(&reply, &item);

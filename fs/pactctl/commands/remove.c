@@ -1,6 +1,5 @@
 /* rm: deletes znodes. With -r the leaves go first, in transactions of LIMIT_MULTI_OPS deletions. The removal is
  * therefore atomic only if it fits into one transaction. */
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -131,16 +130,24 @@ static int remove_one(struct tool *tool, const char *path, bool by_pattern)
     return code;
 }
 
+static bool is_recursive;
+
+const struct option_row rm_command_options[] = {
+    {"-r", OPTION_FLAG(is_recursive), "delete the whole subtree", .precedes_operand = true},
+    {.more = rm_options},
+};
+
 int command_rm(struct tool *tool, int count, char **words)
 {
     struct request request;
-    bool deep = count == 3 && strcmp(words[1], "-r") == 0;
-    int code =
-        deep ? check_path(words[2]) : usage_if(parse_request(count, words, &request, NULL, (struct create_options){0}));
+    if (is_recursive && count != 1)
+        return usage(RECURSIVE_REFUSAL);
+    int code = usage_if(make_rm_request(count, words, &request));
     if (code != EXIT_DONE)
         return code;
-    const char *path = deep ? words[2] : words[optind];
-    removed_version = deep ? NO_VERSION_CHECK : request.delete.version;
+    removed_version = request.delete.version;
+    if (is_recursive && removed_version != NO_VERSION_CHECK)
+        return usage(RECURSIVE_REFUSAL);
     code = connect_without_tree(tool, FOR_WRITES, NULL);
-    return code == EXIT_DONE ? each_path(tool, path, deep ? remove_tree : remove_one) : code;
+    return code == EXIT_DONE ? each_path(tool, words[0], is_recursive ? remove_tree : remove_one) : code;
 }

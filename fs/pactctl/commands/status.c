@@ -109,7 +109,7 @@ int command_status(struct tool *tool, int count, char **words)
     (void)words;
     char text[256] = "";
     struct message message;
-    if (count != 1)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);

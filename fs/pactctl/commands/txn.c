@@ -130,16 +130,16 @@ static int commit(struct tool *tool, struct txn *txn)
 
 int command_txn(struct tool *tool, int count, char **words)
 {
-    if (count != 2)
+    if (count != 1)
         return WRONG_ARGUMENTS;
-    bool standard_input = strcmp(words[1], "-") == 0;
-    FILE *file = standard_input ? stdin : fopen(words[1], "r");
+    bool standard_input = strcmp(words[0], "-") == 0;
+    FILE *file = standard_input ? stdin : fopen(words[0], "r");
     if (file == NULL)
-        return fail("%s: %s", words[1], strerror(errno));
+        return fail("%s: %s", words[0], strerror(errno));
     struct txn *txn = mem_new(sizeof *txn);
-    int code = read_file(txn, file, words[1]);
+    int code = read_file(txn, file, words[0]);
     if (code == EXIT_DONE && txn->count == 0)
-        code = usage("%s has no operation", words[1]);
+        code = usage("%s has no operation", words[0]);
     if (code == EXIT_DONE)
         code = commit(tool, txn);
     tool_close(tool); /* ends the callbacks before what they use goes */

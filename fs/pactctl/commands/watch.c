@@ -1,5 +1,4 @@
 /* watch: prints a line for each change, or runs a command. */
-#include <getopt.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -497,7 +496,7 @@ static void free_watch(struct watch *watch)
 /* What stands behind "--", or NULL; *count is then that of the words before it. */
 static char **cut_command(int *count, char **words)
 {
-    for (int i = 1; i < *count; i++) {
+    for (int i = 0; i < *count; i++) {
         if (strcmp(words[i], "--") == 0) {
             *count = i;
             return &words[i + 1];
@@ -507,8 +506,9 @@ static char **cut_command(int *count, char **words)
 }
 
 /* Reads MIN[:MAX]. */
-static bool parse_settling(const char *text, struct settling *settling)
+static bool parse_settling(const char *text, void *field)
 {
+    struct settling *settling = field;
     enum { USUAL_FACTOR = 4, DAY_MS = 86400000 };
     const size_t len = strcspn(text, ":");
     if (duration_parse(text, len, &settling->quiet_ms) != ERR_OK || settling->quiet_ms > DAY_MS)
@@ -530,25 +530,35 @@ static int watch_with_command(struct watch *watch, char *const *command, struct 
     return code;
 }
 
+static struct {
+    bool deep;
+    struct settling settling;
+} parsed;
+
+const struct option_row watch_options[] = {
+    {"-r", OPTION_FLAG(parsed.deep), "watch the whole subtree"},
+    {"--settle",
+     OPTION_CUSTOM(parsed.settling, parse_settling, "MIN[:MAX]",
+                   "MIN or MIN:MAX, in ascending order and up to a day, such as 1s:10s"),
+     "run COMMAND after MIN without a change, but at the latest after MAX; repeat a failed run, and wait for a deleted "
+     "PATH"},
+    {0},
+};
+
 int command_watch(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"settle", required_argument, NULL, 's'}, {0}};
     char **command = cut_command(&count, words);
-    struct watch watch = {.tool = tool, .mirror = {.tool = tool}, .main_thread = pthread_self()};
-    struct settling settling = {0};
-    for (int c; (c = option_next(count, words, "+r", options)) != -1; watch.deep |= c == 'r')
-        if (c != 'r' && (c != 's' || !parse_settling(optarg, &settling)))
-            return usage_if(option_refusal(words[0]));
-    if (count - optind > 1 || (command != NULL && *command == NULL))
+    struct watch watch = {.tool = tool, .deep = parsed.deep, .mirror = {.tool = tool}, .main_thread = pthread_self()};
+    if (count > 1 || (command != NULL && *command == NULL))
         return WRONG_ARGUMENTS;
-    if (command == NULL && settling.quiet_ms != 0)
+    if (command == NULL && parsed.settling.quiet_ms != 0)
         return usage("watch: --settle needs a command behind --");
-    watch.path = optind < count ? words[optind] : "/";
+    watch.path = count > 0 ? words[0] : "/";
     if (check_path(watch.path) != EXIT_DONE)
         return EXIT_USAGE;
     mount_path_warn(where_of(watch.path));
     pthread_mutex_init(&watch.mutex, NULL);
-    const int code = command != NULL ? watch_with_command(&watch, command, settling) : print_changes(&watch);
+    const int code = command != NULL ? watch_with_command(&watch, command, parsed.settling) : print_changes(&watch);
     detach_watch(&watch); /* ends the callbacks before what they use goes */
     free_watch(&watch);
     return watch.run != NULL ? watch_run_free(watch.run, code) : code;

@@ -1,4 +1,3 @@
-#include <getopt.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -48,11 +47,11 @@ int command_set(struct tool *tool, int count, char **words)
     struct result result;
     struct edit edits[2];
     char *input;
-    int code = usage_if(parse_request(count, words, &request, edits, (struct create_options){0}));
+    int code = usage_if(make_set_request(count, words, &request, edits));
     if (code != EXIT_DONE)
         return code;
-    const char *path = words[optind];
-    code = take_input(words[optind + 1], &edits[1].data, &input);
+    const char *path = words[0];
+    code = take_input(words[1], &edits[1].data, &input);
     request.write.count = edits[1].data.len == 0 ? 1 : 2;
     if (code == EXIT_DONE)
         code = connect_without_tree(tool, FOR_WRITES, NULL);
@@ -123,20 +122,34 @@ static int create(struct tool *tool, struct request *request, const char *path, 
     return code;
 }
 
+static bool makes_parents; /* The option -p of create and of mkdir. */
+
+const struct option_row create_command_options[] = {
+    {"-p", OPTION_FLAG(makes_parents), "also create missing parent directories"},
+    {.more = create_options},
+};
+
+static bool is_option_of_create(const char *word)
+{
+    const struct option_row *row = option_at(create_command_options);
+    while (row != NULL && strcmp(row->names, word) != 0)
+        row = option_at(row + 1);
+    return row != NULL;
+}
+
 int command_create(struct tool *tool, int count, char **words)
 {
     struct request request;
     char *input;
-    bool parents = false;
-    int code = usage_if(parse_request(count, words, &request, NULL, (struct create_options){.parents = &parents}));
+    int code = usage_if(make_create_request(count, words, &request));
     if (code != EXIT_DONE)
         return code;
-    const char *path = words[optind], *value = words[optind + 1];
-    if (value != NULL && value[0] == '-' && strlen(value) == 2 && strchr("dsectp", value[1]) != NULL)
+    const char *path = words[0], *value = words[1];
+    if (value != NULL && is_option_of_create(value))
         stderr_line("pactctl", "%s is the value here; options of create stand before the path", value);
     code = take_input(value, &request.create.data, &input); /* behind the last word is NULL */
     if (code == EXIT_DONE)
-        code = create(tool, &request, path, parents);
+        code = create(tool, &request, path, makes_parents);
     free(input);
     return code;
 }
@@ -162,22 +175,23 @@ static int make_one(struct tool *tool, const char *path, bool parents)
     return EXIT_DONE;
 }
 
+const struct option_row mkdir_options[] = {
+    {"-p", OPTION_FLAG(makes_parents), "also create missing parents; an existing directory is not an error"},
+    {0},
+};
+
 int command_mkdir(struct tool *tool, int count, char **words)
 {
-    bool parents = false;
-    for (int c; (c = option_next(count, words, "+p", NULL)) != -1; parents = true)
-        if (c != 'p')
-            return usage_if(option_refusal(words[0]));
-    if (optind == count)
+    if (count == 0)
         return WRONG_ARGUMENTS;
-    for (int i = optind; i < count; i++)
+    for (int i = 0; i < count; i++)
         if (check_path(words[i]) != EXIT_DONE)
             return EXIT_USAGE;
     int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
-    for (int i = optind; i < count; i++)
-        if (make_one(tool, words[i], parents) != EXIT_DONE)
+    for (int i = 0; i < count; i++)
+        if (make_one(tool, words[i], makes_parents) != EXIT_DONE)
             code = EXIT_FAILED;
     return code;
 }

@@ -1,5 +1,4 @@
-/* host: chooses the action. This file also gives a host a key of its own, and retires a shared key. */
-#include <getopt.h>
+/* host: has the table of verbs. This file also gives a host a key of its own, and retires a shared key. */
 #include <stdio.h>
 
 #include "fs/client/text/escape.h"
@@ -15,17 +14,10 @@
 #include "fs/pactctl/setup/setup.h"
 #include "fs/pactctl/tool/connect.h"
 #include "fs/pactctl/tool/credentials.h"
-#include "proto/base/quantity.h"
 #include "proto/os/clock.h"
 
 /* A mount that has just been told of its new key needs a moment to come again. */
 enum { SWITCH_MS = 2000, SWITCH_LOOK_MS = 50 };
-
-struct host_options {
-    const char *name; /* NULL if the option is not given */
-    uint64_t unseen_ms, wait_ms;
-    char given[8]; /* the letters of the options that are given */
-};
 
 /* --- rekey --- */
 
@@ -184,69 +176,145 @@ static int retire_shared_key(struct tool *tool, const char *name, bool force, bo
     return code;
 }
 
-/* --- the command --- */
+/* --- the verbs --- */
 
-static bool has_option(const struct host_options *options, int letter)
+static struct {
+    const char *name;
+    uint64_t unseen_ms, wait_ms;
+    bool is_trial, force, is_self, only_old;
+} parsed;
+
+/* `name` may be NULL. */
+static bool is_wrong_name(const char *name)
 {
-    return strchr(options->given, letter) != NULL;
+    return name != NULL && host_key_check_name(name) != EXIT_DONE;
 }
 
-static bool has_only(const struct host_options *options, const char *letters)
+static int verb_status(struct tool *tool, int count, char **words)
 {
-    return options->given[strspn(options->given, letters)] == '\0';
+    (void)words;
+    return count == 0 ? host_status(tool) : WRONG_ARGUMENTS;
 }
 
-/* `words` are the action and its argument, if it has one. */
-static int run_action(struct tool *tool, int count, char **words, const struct host_options *options)
+static const struct option_row configure_options[] = {
+    {"-n", OPTION_FLAG(parsed.is_trial), "only check"},
+    {"--wait", OPTION_DURATION(parsed.wait_ms, "TIME", "a duration, such as 2m"),
+     "wait this long for healthy members (default: 2m)"},
+    {0},
+};
+
+static int verb_configure(struct tool *tool, int count, char **words)
 {
-    const char *action = count > 0 && count <= 2 ? words[0] : "", *argument = count == 2 ? words[1] : NULL;
-    if (count > 1 && strcmp(words[0], "renumber") == 0 && has_only(options, ""))
-        return host_renumber(tool, (size_t)count - 1, words + 1);
-    if (strcmp(action, "move") == 0 && has_only(options, "") && argument != NULL)
-        return host_move(tool, argument);
-    if (strcmp(action, "restart-paths") == 0 && has_only(options, "") && argument != NULL)
-        return host_restart_paths(argument);
-    if (strcmp(action, "status") == 0 && has_only(options, "") && argument == NULL)
-        return host_status(tool);
-    if (strcmp(action, "upgrade") == 0 && has_only(options, "fw"))
-        return host_upgrade(tool, argument != NULL ? argument : "", has_option(options, 'f'), options->wait_ms);
-    if (strcmp(action, "configure") == 0 && has_only(options, "nw") && argument != NULL)
-        return host_configure(tool, argument, has_option(options, 'n'), options->wait_ms);
-    const char *name = argument != NULL ? argument : options->name;
-    if (name != NULL && host_key_check_name(name) != EXIT_DONE)
+    return count == 1 ? host_configure(tool, words[0], parsed.is_trial, parsed.wait_ms) : WRONG_ARGUMENTS;
+}
+
+static const struct option_row upgrade_options[] = {
+    {"--wait", OPTION_DURATION(parsed.wait_ms, "TIME", "a duration, such as 2m"),
+     "wait this long for healthy members (default: 2m)"},
+    {"--force", OPTION_FLAG(parsed.force), "restart a mount that cannot reload"},
+    {0},
+};
+
+static int verb_upgrade(struct tool *tool, int count, char **words)
+{
+    return count == 1 ? host_upgrade(tool, words[0], parsed.force, parsed.wait_ms) : WRONG_ARGUMENTS;
+}
+
+static int verb_move(struct tool *tool, int count, char **words)
+{
+    return count == 1 ? host_move(tool, words[0]) : WRONG_ARGUMENTS;
+}
+
+static int verb_renumber(struct tool *tool, int count, char **words)
+{
+    return count > 0 ? host_renumber(tool, (size_t)count, words) : WRONG_ARGUMENTS;
+}
+
+static const struct option_row host_revoke_options[] = {
+    {"--self", OPTION_FLAG(parsed.is_self), "revoke this host"},
+    {0},
+};
+
+static int verb_revoke(struct tool *tool, int count, char **words)
+{
+    if (count != (parsed.is_self ? 0 : 1))
+        return WRONG_ARGUMENTS;
+    return is_wrong_name(words[0]) ? EXIT_USAGE : host_revoke(tool, words[0]);
+}
+
+static const struct option_row prune_options[] = {
+    {"--unseen", OPTION_DURATION(parsed.unseen_ms, "TIME", "a duration, such as 720h"),
+     "how long a key must have been unused, such as 30d", .usage = "--unseen TIME"},
+    {"-n", OPTION_FLAG(parsed.is_trial), "only list those hosts"},
+    {0},
+};
+
+static int verb_prune(struct tool *tool, int count, char **words)
+{
+    (void)words;
+    return count == 0 && parsed.unseen_ms != 0 ? host_prune(tool, parsed.unseen_ms, parsed.is_trial) : WRONG_ARGUMENTS;
+}
+
+static const struct option_row host_rekey_options[] = {
+    {"--name", OPTION_TEXT(parsed.name, "NAME", "the name of a host"),
+     "set the name under which the cluster knows this host"},
+    {0},
+};
+
+static int verb_rekey(struct tool *tool, int count, char **words)
+{
+    (void)words;
+    if (count != 0)
+        return WRONG_ARGUMENTS;
+    return is_wrong_name(parsed.name) ? EXIT_USAGE : rekey_host(tool, parsed.name);
+}
+
+static const struct option_row retire_options[] = {
+    {"--force", OPTION_FLAG(parsed.force), "retire the key even if a host still uses it"},
+    {"--old", OPTION_FLAG(parsed.only_old), "keep the newest key of pactctl rekey, and retire only the older keys"},
+    {0},
+};
+
+static int verb_retire(struct tool *tool, int count, char **words)
+{
+    if (count > 1)
+        return WRONG_ARGUMENTS;
+    if (is_wrong_name(words[0]))
         return EXIT_USAGE;
-    if (strcmp(action, "revoke") == 0 && has_only(options, "s") && has_option(options, 's') == (argument == NULL))
-        return host_revoke(tool, argument);
-    if (strcmp(action, "prune") == 0 && has_only(options, "un") && has_option(options, 'u') && argument == NULL)
-        return host_prune(tool, options->unseen_ms, has_option(options, 'n'));
-    if (strcmp(action, "rekey") == 0 && has_only(options, "N") && argument == NULL)
-        return rekey_host(tool, options->name);
-    if (strcmp(action, "retire-shared-key") == 0 && has_only(options, "fo"))
-        return retire_shared_key(tool, argument != NULL ? argument : "mount", has_option(options, 'f'),
-                                 has_option(options, 'o'));
-    return WRONG_ARGUMENTS;
+    return retire_shared_key(tool, count == 1 ? words[0] : "mount", parsed.force, parsed.only_old);
 }
 
-int command_host(struct tool *tool, int count, char **words)
+static int verb_restart_paths(struct tool *tool, int count, char **words)
 {
-    static const struct option known[] = {{"name", required_argument, NULL, 'N'},
-                                          {"self", no_argument, NULL, 's'},
-                                          {"force", no_argument, NULL, 'f'},
-                                          {"old", no_argument, NULL, 'o'},
-                                          {"unseen", required_argument, NULL, 'u'},
-                                          {"wait", required_argument, NULL, 'w'},
-                                          {0}};
-    struct host_options options = {0};
-    for (int c; (c = option_next(count, words, "+n", known)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        if (c == 'u' && duration_parse(optarg, strlen(optarg), &options.unseen_ms) != ERR_OK)
-            return usage("host prune: --unseen takes a duration, such as 720h");
-        if (c == 'w' && duration_parse(optarg, strlen(optarg), &options.wait_ms) != ERR_OK)
-            return usage_if(option_refusal(words[0]));
-        options.name = c == 'N' ? optarg : options.name;
-        if (!has_option(&options, c))
-            options.given[strlen(options.given)] = (char)c;
-    }
-    return run_action(tool, count - optind, words + optind, &options);
+    (void)tool;
+    return count == 1 ? host_restart_paths(words[0]) : WRONG_ARGUMENTS;
 }
+
+const struct command host_verbs[] = {
+    {"status", verb_status, NULL, GROUP_NONE, "", "Show this host's role, and its stopped and outdated units.", "",
+     .example = ""},
+    {"configure", verb_configure, configure_options, GROUP_NONE, "FILE",
+     "Check the settings in FILE, and restart the replica with them.", "", .example = "-n settings.conf"},
+    {"upgrade", verb_upgrade, upgrade_options, GROUP_NONE, "replica [--wait TIME] | mounts [--force]",
+     "Make this host's outdated units run the installed programs.",
+     "upgrade replica  restart the replica when the other members are healthy\n"
+     "upgrade mounts   reload the mounts",
+     .example = "replica"},
+    {"move", verb_move, NULL, GROUP_NONE, "ADDRESS", "Give this host's member a new address, and restart the replica.",
+     "ADDRESS is HOST, or HOST:PEERPORT:CLIENTPORT.", .example = "10.0.0.13"},
+    {"renumber", verb_renumber, NULL, GROUP_NONE, "OLD=NEW…", "Replace the hosts OLD by NEW in this host's files.",
+     "Run the command on every host when all members move at once.",
+     .example = "10.0.0.1=10.0.0.21 10.0.0.2=10.0.0.22"},
+    {"revoke", verb_revoke, host_revoke_options, GROUP_NONE, "NAME | --self",
+     "Refuse a host's key, end its sessions and free its locks.", "", .example = "laptop"},
+    {"prune", verb_prune, prune_options, GROUP_NONE, "", "Revoke the hosts that have not used their key for TIME.", "",
+     .example = "--unseen 30d -n"},
+    {"rekey", verb_rekey, host_rekey_options, GROUP_NONE, "",
+     "Give this host a key of its own, or a new key for a new replica.key.", "", .example = ""},
+    {"retire-shared-key", verb_retire, retire_options, GROUP_NONE, "[--force | --old] [PRINCIPAL]",
+     "Refuse the key that the hosts of a principal have shared.", "The default PRINCIPAL is mount.", .example = ""},
+    {"restart-paths", verb_restart_paths, NULL, GROUP_NONE, "UNIT",
+     "Restart the .path units that watch the mount of UNIT.", "A mount's unit runs this command itself.",
+     .example = "pactfs@mnt-pact.service"},
+    {0},
+};

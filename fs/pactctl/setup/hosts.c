@@ -263,7 +263,7 @@ int command_hosts(struct tool *tool, int count, char **words)
 {
     (void)words;
     struct listing listing = {0};
-    if (count != 1)
+    if (count != 0)
         return WRONG_ARGUMENTS;
     const int code = gather_listing(tool, &listing);
     if (code == EXIT_DONE && !tool->json)

@@ -1,5 +1,4 @@
 /* init: makes this host the first member of a new cluster. */
-#include <getopt.h>
 #include <unistd.h>
 
 #include "fs/job/runner.h"
@@ -114,18 +113,20 @@ static int initialize(struct host *host, const struct member_place *place)
     return EXIT_DONE;
 }
 
+static bool no_start;
+
+const struct option_row init_options[] = {
+    {"--no-start", OPTION_FLAG(no_start), "only write the files, and print the commands that start the programs"},
+    {0},
+};
+
 int command_init(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"no-start", no_argument, NULL, 'n'}, {0}};
     struct member_place place;
     struct host host;
-    bool no_start = false;
-    for (int c; (c = option_next(count, words, "+", options)) != -1; no_start = true)
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-    if (count - optind != 1)
+    if (count != 1)
         return WRONG_ARGUMENTS;
-    int code = place_parse(words[optind], &place);
+    int code = place_parse(words[0], &place);
     if (code != EXIT_DONE)
         return code;
     code = host_open(&host, tool, no_start);

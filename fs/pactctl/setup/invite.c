@@ -1,5 +1,4 @@
 /* invite: prints an invitation with which another host joins this host's cluster. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <unistd.h>
@@ -195,38 +194,41 @@ static int parse_grant(int count, char **words, struct request *request)
     return fits ? EXIT_DONE : principal_refuse_name(words[0]);
 }
 
+static struct invite parsed = {.grant_request.kind = OP_GRANT, .to_store.action = CREDENTIAL_INVITE};
+static bool grants;
+
+static bool parse_expiry(const char *text, void *field)
+{
+    uint64_t *ms = field;
+    return duration_parse(text, strlen(text), ms) == ERR_OK && *ms <= LIMIT_INVITATION_MS;
+}
+
+const struct option_row invite_options[] = {
+    {"--once", OPTION_FLAG(parsed.to_store.once), "admit only one host"},
+    {"--expires",
+     OPTION_CUSTOM(parsed.to_store.lifetime_ms, parse_expiry, "DURATION",
+                   "a duration of at most 100 years, such as 1h"),
+     "admit hosts only for this long, such as 1h"},
+    {"--replica", OPTION_FLAG(parsed.with_replica), "also make the host a member"},
+    {"--grant", OPTION_FLAG(grants), "let the host act as the principal NAME, with access to PATH only"},
+    {0},
+};
+
 static int parse_invite(int count, char **words, struct invite *invite)
 {
-    static const struct option options[] = {{"replica", no_argument, NULL, 'r'},
-                                            {"grant", no_argument, NULL, 'g'},
-                                            {"once", no_argument, NULL, 'o'},
-                                            {"expires", required_argument, NULL, 'e'},
-                                            {0}};
-    uint64_t *lifetime_ms = &invite->to_store.lifetime_ms;
-    bool grants = false;
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        if (c == 'e' &&
-            (duration_parse(optarg, strlen(optarg), lifetime_ms) != ERR_OK || *lifetime_ms > LIMIT_INVITATION_MS))
-            return usage("invite: --expires takes a duration of at most 100 years, such as 1h");
-        invite->with_replica |= c == 'r';
-        invite->to_store.once |= c == 'o';
-        grants |= c == 'g';
-    }
-    if (grants ? invite->with_replica : count != optind)
+    if (grants ? invite->with_replica : count != 0)
         return WRONG_ARGUMENTS;
     if (!grants)
         return EXIT_DONE;
-    invite->grant = words + optind;
-    const int code = parse_grant(count - optind, invite->grant, &invite->grant_request);
+    invite->grant = words;
+    const int code = parse_grant(count, invite->grant, &invite->grant_request);
     invite->to_store.name = invite->grant_request.grant.name;
     return code;
 }
 
 int command_invite(struct tool *tool, int count, char **words)
 {
-    struct invite invite = {.grant_request.kind = OP_GRANT, .to_store.action = CREDENTIAL_INVITE};
+    struct invite invite = parsed;
     struct invitation *invitation = &invite.invitation;
     int code = parse_invite(count, words, &invite);
     if (code == EXIT_DONE)

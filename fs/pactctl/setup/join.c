@@ -3,7 +3,6 @@
  * A new member is entered in the ensemble's list before any file is written. The entry reserves its id against another
  * join, and has no vote until the replica has caught up. If pactctl is killed, the next join finds the entry by its
  * address and continues. */
-#include <getopt.h>
 #include <unistd.h>
 
 #include "fs/client/server_file.h"
@@ -460,28 +459,33 @@ static int run_join(struct join *join)
     return EXIT_DONE;
 }
 
+static struct {
+    const char *name, *address;
+    int64_t replaced;
+    bool no_start;
+} parsed;
+
+const struct option_row join_options[] = {
+    {"--no-start", OPTION_FLAG(parsed.no_start),
+     "only write the files, and print the commands that start the programs"},
+    {"--name", OPTION_TEXT(parsed.name, "NAME", "the name of a host"),
+     "set the name under which the cluster knows this host"},
+    {"--address", OPTION_TEXT(parsed.address, "ADDRESS", "HOST or HOST:PEERPORT:CLIENTPORT"),
+     "set the address of a new member; by default it is detected"},
+    {"--replace", OPTION_NUMBER(parsed.replaced, 1, LIMIT_REPLICA_ID, "ID", "the id of a replica"),
+     "take the place of this dead member; old data of this host is set aside"},
+    {0},
+};
+
 /* No message quotes an argument that could be a misplaced invitation, because error output often ends up in logs. */
 int command_join(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"no-start", no_argument, NULL, 'n'},
-                                            {"address", required_argument, NULL, 'a'},
-                                            {"name", required_argument, NULL, 'N'},
-                                            {"replace", required_argument, NULL, 'r'},
-                                            {0}};
-    struct join join = {0};
-    bool no_start = false;
-    int64_t id = 0;
-    for (int c; (c = option_next(count, words, "+", options)) != -1; no_start |= c == 'n') {
-        if (c == '?' || (c == 'r' && (!parse_number(optarg, &id) || id < 1 || id > LIMIT_REPLICA_ID)))
-            return usage_if(option_refusal(words[0]));
-        if (c == 'a' && place_parse(optarg, &join.place) != EXIT_DONE)
-            return EXIT_USAGE;
-        join.name = c == 'N' ? optarg : join.name;
-    }
-    join.replaced = (uint32_t)id;
+    struct join join = {.name = parsed.name, .replaced = (uint32_t)parsed.replaced};
+    if (parsed.address != NULL && place_parse(parsed.address, &join.place) != EXIT_DONE)
+        return EXIT_USAGE;
     if (join.name != NULL && host_key_check_name(join.name) != EXIT_DONE)
         return EXIT_USAGE;
-    if (count - optind != 1 || strcmp(words[optind], "-") != 0)
+    if (count != 1 || strcmp(words[0], "-") != 0)
         return usage("join takes - and reads the invitation from standard input, because others can see arguments");
     int code = read_invitation(&join);
     if (code != EXIT_DONE)
@@ -489,6 +493,6 @@ int command_join(struct tool *tool, int count, char **words)
     if ((*join.place.host != '\0' || join.replaced != 0) && !is_for_replica(&join))
         return usage("join: %s needs an invitation from pactctl invite --replica",
                      join.replaced != 0 ? "--replace" : "--address");
-    code = host_open(&join.host, tool, no_start);
+    code = host_open(&join.host, tool, parsed.no_start);
     return host_close(&join.host, code == EXIT_DONE ? run_join(&join) : code);
 }

@@ -2,7 +2,6 @@
  *
  * Each step finds out by itself whether it is still needed, and the files that tell so are deleted last. After an
  * interruption, the same command therefore finishes the work. */
-#include <getopt.h>
 #include <unistd.h>
 
 #include "fs/job/runner.h"
@@ -305,18 +304,20 @@ static int run_leave(struct leave *leave)
     return code;
 }
 
+static struct leave parsed;
+
+const struct option_row leave_options[] = {
+    {"--delete-data", OPTION_FLAG(parsed.deletes_data), "also delete the data of its replica"},
+    {"--force", OPTION_FLAG(parsed.force),
+     "leave even if the cluster does not answer, or cannot do without this member"},
+    {0},
+};
+
 int command_leave(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {
-        {"force", no_argument, NULL, 'f'}, {"delete-data", no_argument, NULL, 'd'}, {0}};
-    struct leave leave = {0};
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        leave.force |= c == 'f';
-        leave.deletes_data |= c == 'd';
-    }
-    if (count != optind)
+    (void)words;
+    struct leave leave = parsed;
+    if (count != 0)
         return usage("leave takes only options; it acts on this host");
     const int code = host_open(&leave.host, tool, false);
     return host_close(&leave.host, code == EXIT_DONE ? run_leave(&leave) : code);

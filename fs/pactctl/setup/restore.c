@@ -3,7 +3,6 @@
  * The operator runs the command on one member after another, so it does not wait for the other members. Those may still
  * run the old cluster. The replica is therefore told which cluster it must not rejoin. */
 #include <fcntl.h>
-#include <getopt.h>
 #include <sodium.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -240,19 +239,22 @@ static int run_restore(struct restore_command *restore)
     return code;
 }
 
+static struct restore_command parsed = {.data = {.fd = -1, .lock = -1}};
+
+const struct option_row restore_options[] = {
+    {"--force", OPTION_FLAG(parsed.force),
+     "replace a cluster that still has its data; all writes since the backup are given up"},
+    {"--again", OPTION_FLAG(parsed.again), "do so even if that cluster was restored from the same backup"},
+    {0},
+};
+
 int command_restore(struct tool *tool, int count, char **words)
 {
-    static const struct option options[] = {{"force", no_argument, NULL, 'f'}, {"again", no_argument, NULL, 'a'}, {0}};
-    struct restore_command restore = {.data = {.fd = -1, .lock = -1}};
-    for (int c; (c = option_next(count, words, "+", options)) != -1;) {
-        if (c == '?')
-            return usage_if(option_refusal(words[0]));
-        restore.force = true;
-        restore.again |= c == 'a';
-    }
-    if (count - optind != 1)
+    struct restore_command restore = parsed;
+    restore.force |= restore.again;
+    if (count != 1)
         return WRONG_ARGUMENTS;
-    int code = backup_load(words[optind], &restore.backup);
+    int code = backup_load(words[0], &restore.backup);
     if (code != EXIT_DONE)
         return code;
     code = host_open(&restore.host, tool, false);

@@ -230,5 +230,5 @@ static int go_to_pactd(struct switch_run *run)
 
 int command_from_zookeeper(struct tool *tool, int count, char **words)
 {
-    return switch_command(tool, count, words, go_to_pactd);
+    return switch_command(tool, false, count, words, go_to_pactd);
 }

@@ -1,35 +1,59 @@
 #include "fs/pactctl/switch/switch.h"
 
-#include <getopt.h>
 #include <unistd.h>
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 
+static struct switch_run parsed;
+
+/* A name that begins with a dash is the next option, after a forgotten value. */
+static bool is_option_value(const char *text)
+{
+    return *text != '\0' && *text != '-';
+}
+
+static bool parse_accepted(const char *text, void *field)
+{
+    findings_accept(field, text);
+    return is_option_value(text);
+}
+
+static bool parse_unit_name(const char *text, void *field)
+{
+    *(const char **)field = text;
+    return is_option_value(text);
+}
+
+const struct option_row from_zookeeper_options[] = {
+    {"-n", OPTION_FLAG(parsed.is_trial),
+     "change nothing; list the obstacles and pactd's settings, while ZooKeeper runs"},
+    {"-f", OPTION_FLAG(parsed.findings.is_forced), "go on in spite of all refusals that name this option"},
+    {"--accept", OPTION_CUSTOM(parsed.findings, parse_accepted, "NAME", "names of refusals, with commas"),
+     "go on in spite of the refusal with this name; commas separate names"},
+    {"--anew", OPTION_FLAG(parsed.is_anew), "convert even if ZooKeeper has not served here since to-zookeeper"},
+    {"--unit", OPTION_CUSTOM(parsed.zookeeper_unit, parse_unit_name, "UNIT", "the name of ZooKeeper's systemd unit"),
+     "stop and disable this systemd unit of ZooKeeper"},
+    {0},
+};
+
+const struct option_row to_zookeeper_options[] = {
+    {"-n", OPTION_FLAG(parsed.is_trial), "change nothing; list the obstacles and losses, while pactd runs"},
+    {"-f", OPTION_FLAG(parsed.findings.is_forced), "go on in spite of all refusals that name this option"},
+    {"--accept", OPTION_CUSTOM(parsed.findings, parse_accepted, "NAME", "names of refusals, with commas"),
+     "go on in spite of the refusal with this name"},
+    {"--unit", OPTION_CUSTOM(parsed.zookeeper_unit, parse_unit_name, "UNIT", "the name of ZooKeeper's systemd unit"),
+     "enable and start this systemd unit of ZooKeeper"},
+    {0},
+};
+
 static int read_switch_arguments(struct switch_run *run, int count, char **words)
 {
-    static const struct option options[] = {{"anew", no_argument, NULL, 'a'},
-                                            {"unit", required_argument, NULL, 'u'},
-                                            {"accept", required_argument, NULL, 'c'},
-                                            {0}};
-    run->is_way_back = strcmp(words[0], "to-zookeeper") == 0;
-    const struct option *accepted = run->is_way_back ? options + 1 : options;
-    for (int c; (c = option_next(count, words, "+nf", accepted)) != -1;) {
-        if (c == '?' || ((c == 'u' || c == 'c') && (*optarg == '\0' || *optarg == '-')))
-            return usage_if(option_refusal(words[0]));
-        run->is_trial |= c == 'n';
-        run->is_anew |= c == 'a';
-        run->findings.is_forced |= c == 'f';
-        if (c == 'u')
-            run->zookeeper_unit = optarg;
-        if (c == 'c')
-            findings_accept(&run->findings, optarg);
-    }
-    if (count - optind < 1 || count - optind > 2 || *words[count - 1] == '\0')
+    if (count < 1 || count > 2 || *words[count - 1] == '\0')
         return WRONG_ARGUMENTS;
     run->findings.lists_all = run->is_trial;
-    run->data_path = words[optind + 1];
-    return zoo_cfg_read(words[optind], &run->cfg);
+    run->data_path = words[1];
+    return zoo_cfg_read(words[0], &run->cfg);
 }
 
 static bool are_one_directory(const char *first, const char *second)
@@ -102,9 +126,11 @@ static int check_separate(const struct switch_run *run)
     return EXIT_DONE;
 }
 
-int switch_open(struct switch_run *run, struct tool *tool, int count, char **words)
+int switch_open(struct switch_run *run, struct tool *tool, bool is_way_back, int count, char **words)
 {
-    *run = (struct switch_run){.tool = tool};
+    *run = parsed;
+    run->tool = tool;
+    run->is_way_back = is_way_back;
     signal(SIGPIPE, SIG_IGN); /* A lost ssh connection must not end the process halfway. */
     signal(SIGXFSZ, SIG_IGN);
     int code = read_switch_arguments(run, count, words);

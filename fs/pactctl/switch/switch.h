@@ -90,8 +90,8 @@ struct switch_run {
     json_t *settings;         /* the settings of pactd that correspond to zoo.cfg, or NULL */
 };
 
-/* Reads the arguments and the configurations, and keeps other switches out. Call switch_close even after a failure. */
-int switch_open(struct switch_run *run, struct tool *tool, int count, char **words);
+/* Reads the operands and the configurations, and keeps other switches out. Call switch_close even after a failure. */
+int switch_open(struct switch_run *run, struct tool *tool, bool is_way_back, int count, char **words);
 /* Returns `code`. */
 int switch_close(struct switch_run *run, int code);
 

@@ -197,5 +197,5 @@ static int go_to_zookeeper(struct switch_run *run)
 
 int command_to_zookeeper(struct tool *tool, int count, char **words)
 {
-    return switch_command(tool, count, words, go_to_zookeeper);
+    return switch_command(tool, true, count, words, go_to_zookeeper);
 }

@@ -13,6 +13,7 @@
 #include "fs/client/txn/operation.h"
 #include "fs/job/message.h"
 #include "fs/job/runner.h"
+#include "fs/pactctl/tool/command.h"
 
 #define DEFAULT_SERVERS "127.0.0.1:7181"
 
@@ -107,6 +108,8 @@ int status_find_newest(struct tool *tool, char *newest, size_t cap);
 
 /* Returns the command of PATH [--] COMMAND…, or NULL if there is none. */
 char **command_behind(char **words);
+/* Returns the operand of KEYWORD [--] OPERAND, or NULL if the words have another form. */
+const char *operand_after(const char *keyword, char **words);
 /* Refuses an empty path, which usually comes from an unset shell variable. Returns an exit code. */
 int check_path(const char *path);
 /* Parses a zxid or a time. Returns an exit code. */

@@ -17,6 +17,12 @@ char **command_behind(char **words)
     return *words != NULL ? words : NULL;
 }
 
+const char *operand_after(const char *keyword, char **words)
+{
+    char **rest = command_behind(words);
+    return rest != NULL && rest[1] == NULL && strcmp(words[0], keyword) == 0 ? rest[0] : NULL;
+}
+
 /* --- when --- */
 
 int parse_moment(const char *text, struct moment *moment)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# pactctl completion bash completes commands and the paths of znodes. It never executes a name from the tree.
+# pactctl completion bash completes commands, options and the paths of znodes. It never executes a name from the tree.
 . "$(dirname "$0")/../support/pactctl.common"
 start_pactd
 ctl mkdir /app /app/dir
@@ -25,7 +25,16 @@ completes "pactctl get " /app
 completes "pactctl get /app/d" /app/dir
 completes "pactctl get /app/two\\ w" '/app/two\ words'
 completes "pactctl get /app/web:8" $'80\n81' # bash has taken the word apart at the colon
+completes "pactctl log --since 1h /app/d" /app/dir
+completes "pactctl create -s /app/d" /app/dir
+completes "pactctl log --since /a" ""
 unset PACTFS_SERVERS
+completes "pactctl --se" "--servers "
+completes "pactctl backup --s" $'--stale\n--servers'
+completes "pactctl member re" $'remove\nreplace'
+completes "pactctl host upgrade --w" --wait
+completes "pactctl host status --w" ""
+completes "pactctl get --servers=$SERVERS /app/d" /app/dir
 completes "pactctl -s $SERVERS rm -r /app/d" /app/dir
 completes "pactctl -s $SERVERS get /app/\\$" "$(printf %q "/app/$trap_name")"
 completes "pactctl -s $SERVERS sessions /a" ""
