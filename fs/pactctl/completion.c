@@ -141,13 +141,10 @@ static void print_topics(void)
     puts("    esac\n}");
 }
 
-int command_completion(struct tool *tool, int count, char **words)
+int command_completion(struct tool *tool, char **words)
 {
     (void)tool;
-    const char *script = count != 1                      ? NULL
-                         : strcmp(words[0], "bash") == 0 ? bash
-                         : strcmp(words[0], "zsh") == 0  ? zsh
-                                                         : NULL;
+    const char *script = strcmp(words[0], "bash") == 0 ? bash : strcmp(words[0], "zsh") == 0 ? zsh : NULL;
     if (script == NULL)
         return WRONG_ARGUMENTS;
     print_topics();

@@ -4,6 +4,6 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 
-int command_completion(struct tool *tool, int count, char **words);
+int command_completion(struct tool *tool, char **words);
 
 #endif

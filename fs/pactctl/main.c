@@ -53,10 +53,12 @@ static int run_line(const struct command_line *line)
     int code = chosen->run != NULL ? command_line_parse(line) : WRONG_ARGUMENTS;
     if (code != EXIT_DONE)
         return code;
+    if (line->count - optind < chosen->least_operands || line->count - optind > chosen->most_operands)
+        return WRONG_ARGUMENTS;
     struct tool *tool = &shared_values.tool;
     if (tool->config_dir == NULL)
         tool->config_dir = DEFAULT_CONFIG_DIR;
-    code = chosen->run(tool, line->count - optind, line->words + optind);
+    code = chosen->run(tool, line->words + optind);
     tool_close(tool);
     return code;
 }

@@ -68,7 +68,7 @@ static char *check_create(const struct op_create *op, const char *path)
 static struct operation_options {
     struct lifetime lifetime;
     int64_t version, owner;
-    bool is_directory, is_absent;
+    bool is_directory, is_recursive, is_absent;
 } parsed = {.version = NO_VERSION_CHECK};
 
 #define OPTION_VERSION OPTION_NUMBER(parsed.version, 0, INT64_MAX, "N", "a version number of 0 or more")
@@ -90,6 +90,7 @@ const struct option_row set_options[] = {
 };
 
 const struct option_row rm_options[] = {
+    {"-r", OPTION_FLAG(parsed.is_recursive), "delete the whole subtree", .precedes_operand = true},
     {"--if-version", OPTION_VERSION, "delete the znode only if it has version N"},
     {0},
 };
@@ -108,15 +109,15 @@ static const struct option_row check_options[] = {
 
 /* --- requests --- */
 
-char *make_create_request(int count, char **words, struct request *request)
+char *make_create_request(char **words, struct request *request)
 {
     struct op_create *op = &request->create;
     *request = (struct request){.kind = OP_CREATE};
     op->lifetime = parsed.lifetime;
     op->lifetime.ephemeral |= parsed.owner != 0;
-    if (count < 1 || count > 2)
+    if (words[0] == NULL || count_words(words) > 2)
         return mem_format("create takes a path and at most one value");
-    bool value = count == 2;
+    bool value = words[1] != NULL;
     if (*words[0] == '\0')
         return path_refusal(words[0]);
     op->at = where_of(words[0]);
@@ -129,9 +130,9 @@ char *make_create_request(int count, char **words, struct request *request)
     return check_create(op, words[0]);
 }
 
-char *make_set_request(int count, char **words, struct request *request, struct edit *edits)
+char *make_set_request(char **words, struct request *request, struct edit *edits)
 {
-    if (count != 2)
+    if (count_words(words) != 2)
         return mem_text("set takes a path and a value");
     const char *value = words[1];
     edits[0] = (struct edit){.kind = EDIT_TRUNCATE};
@@ -142,19 +143,23 @@ char *make_set_request(int count, char **words, struct request *request, struct 
     return path_refusal(words[0]);
 }
 
-char *make_rm_request(int count, char **words, struct request *request)
+char *make_rm_request(char **words, struct request *request, bool *is_recursive)
 {
     *request = (struct request){.kind = OP_DELETE};
-    if (count != 1)
+    if (parsed.is_recursive && (is_recursive == NULL || count_words(words) != 1 || parsed.version != NO_VERSION_CHECK))
+        return mem_text("rm: -r takes a path alone: no --if-version, and not in a txn");
+    if (is_recursive != NULL)
+        *is_recursive = parsed.is_recursive;
+    if (count_words(words) != 1)
         return mem_text("rm takes a path");
     request->delete.at = where_of(words[0]);
     request->delete.version = parsed.version;
     return path_refusal(words[0]);
 }
 
-static char *make_check_request(int count, char **words, struct request *request)
+static char *make_check_request(char **words, struct request *request)
 {
-    if (count != 1)
+    if (count_words(words) != 1)
         return mem_text("check takes a path");
     if (parsed.is_absent && parsed.version != NO_VERSION_CHECK)
         return mem_text("check takes either --if-version or --absent");
@@ -166,50 +171,33 @@ static char *make_check_request(int count, char **words, struct request *request
 
 /* --- a line of a transaction --- */
 
-static const struct line_kind {
-    const char *name;
-    int op;
-    const struct option_row *options;
-} line_kinds[] = {
-    {"create", OP_CREATE, create_line_options},
-    {"set", OP_WRITE, set_options},
-    {"rm", OP_DELETE, rm_options},
-    {"check", OP_CHECK, check_options},
-    {0},
-};
-
-static bool asks_for_recursion(int count, char **words)
+/* Returns NULL for an unknown operation. */
+static const struct option_row *options_of_line(const char *name)
 {
-    for (int i = 1; i < count && strcmp(words[i], "--") != 0; i++)
-        if (strcmp(words[i], "-r") == 0)
-            return true;
-    return false;
+    return strcmp(name, "create") == 0  ? create_line_options
+           : strcmp(name, "set") == 0   ? set_options
+           : strcmp(name, "rm") == 0    ? rm_options
+           : strcmp(name, "check") == 0 ? check_options
+                                        : NULL;
 }
 
-char *parse_request(int count, char **words, struct request *request, struct edit *edits, int32_t *owner)
+char *parse_request(char **words, struct request *request, struct edit *edits, int32_t *owner)
 {
-    const struct line_kind *kind = line_kinds;
-    while (kind->name != NULL && strcmp(kind->name, words[0]) != 0)
-        kind++;
-    if (kind->name == NULL)
+    const struct option_row *options = options_of_line(words[0]);
+    if (options == NULL)
         return mem_format("%s is none of create, set, rm, check", words[0]);
-    if (kind->op == OP_DELETE && asks_for_recursion(count, words))
-        return mem_text(RECURSIVE_REFUSAL);
     struct option_parser parser = {0};
-    option_parser_add(&parser, kind->options);
+    option_parser_add(&parser, options);
     parsed = (struct operation_options){.version = NO_VERSION_CHECK};
-    char *wrong = options_parse(&parser, count, words);
+    char *wrong = options_parse(&parser, count_words(words), words);
     if (wrong != NULL)
         return wrong;
     *owner = (int32_t)parsed.owner;
-    switch (kind->op) {
-    case OP_CREATE:
-        return make_create_request(count - optind, words + optind, request);
-    case OP_WRITE:
-        return make_set_request(count - optind, words + optind, request, edits);
-    case OP_DELETE:
-        return make_rm_request(count - optind, words + optind, request);
-    default:
-        return make_check_request(count - optind, words + optind, request);
-    }
+    if (options == create_line_options)
+        return make_create_request(words + optind, request);
+    if (options == set_options)
+        return make_set_request(words + optind, request, edits);
+    if (options == rm_options)
+        return make_rm_request(words + optind, request, NULL);
+    return make_check_request(words + optind, request);
 }

@@ -23,14 +23,13 @@ char *path_refusal(const char *path);
 
 /* The options that a command and a line of a transaction share. */
 extern const struct option_row create_options[], set_options[], rm_options[];
-#define RECURSIVE_REFUSAL "rm: -r takes a path alone: no --if-version, and not in a txn"
 /* These three take the operands, once the options have been parsed. `edits` has room for two. A value of "-" is
- * returned unchanged. */
-char *make_create_request(int count, char **words, struct request *request);
-char *make_set_request(int count, char **words, struct request *request, struct edit *edits);
-char *make_rm_request(int count, char **words, struct request *request);
+ * returned unchanged. The option -r is refused if `is_recursive` is NULL. */
+char *make_create_request(char **words, struct request *request);
+char *make_set_request(char **words, struct request *request, struct edit *edits);
+char *make_rm_request(char **words, struct request *request, bool *is_recursive);
 /* Parses a line of a transaction, in which words[0] is create, set, rm or check. *owner is the PID of -o, or 0. */
-char *parse_request(int count, char **words, struct request *request, struct edit *edits, int32_t *owner);
+char *parse_request(char **words, struct request *request, struct edit *edits, int32_t *owner);
 
 /* --- words.c --- */
 
@@ -42,6 +41,7 @@ struct words {
     size_t last_len;     /* The length of the last word, which is the only one that may contain NUL bytes. */
     const char *comment; /* the text after the #, or NULL */
 };
+int count_words(char *const *words); /* NULL follows the last word. */
 /* Splits a line in place, with the quotes, backslashes and comments of a shell, and with $'…' at the start of a word.
  * Nothing is expanded. A quote or a backslash that looks like a part of the value is refused, where a shell would drop
  * it. Returns NULL, or a static error message. */

@@ -42,7 +42,7 @@ static char *add_operation(struct txn *txn, char *line, size_t number)
     for (char *letter = words.list[0]; *letter != '\0'; letter++)
         *letter = (char)tolower((unsigned char)*letter);
     size_t at = txn->count;
-    char *wrong = parse_request(words.count, words.list, &txn->ops[at], txn->lines[at].edits, &txn->lines[at].owner);
+    char *wrong = parse_request(words.list, &txn->ops[at], txn->lines[at].edits, &txn->lines[at].owner);
     if (wrong != NULL)
         return wrong;
     if (!take_whole_value(&txn->ops[at], txn->lines[at].edits, &words))

@@ -103,6 +103,14 @@ static const char *take_word(struct copy *copy)
     return wrong;
 }
 
+int count_words(char *const *words)
+{
+    int count = 0;
+    while (words[count] != NULL)
+        count++;
+    return count;
+}
+
 const char *words_split(char *line, struct words *words)
 {
     struct copy copy = {line, line};

@@ -384,16 +384,6 @@ static bool parse_plan_id(const char *text, void *field)
     return strspn(text, "0123456789abcdefABCDEF") == PLAN_ID_DIGITS && text[PLAN_ID_DIGITS] == '\0';
 }
 
-static bool parse_before(const char *text, void *field)
-{
-    return parse_change_zxid(text, field);
-}
-
-static bool parse_undo(const char *text, void *field)
-{
-    return undo_parse(text, field);
-}
-
 static struct apply_job parsed;
 
 const struct option_row apply_options[] = {
@@ -413,13 +403,13 @@ const struct option_row apply_options[] = {
 };
 
 const struct option_row revert_options[] = {
-    {"--before", OPTION_CUSTOM(parsed.before, parse_before, "ZXID", "a zxid, as pactctl log prints it"),
+    {"--before", OPTION_CUSTOM(parsed.before, parse_change_zxid, "ZXID", "a zxid, as pactctl log prints it"),
      "the state before a change that log has printed"},
     {"--to", OPTION_TEXT(parsed.when, "WHEN", ACCEPTS_MOMENT),
      "the state after a zxid, or at a time such as -10m or 2026-12-24T18:00"},
     {"--from", OPTION_TEXT(parsed.backup, "BACKUP", "a backup file"), "the state in a backup"},
     {"--undo",
-     OPTION_CUSTOM(parsed.undo, parse_undo, "CHANGE",
+     OPTION_CUSTOM(parsed.undo, undo_parse, "CHANGE",
                    "[CLUSTER:]ZXID[,ZXID…] in ascending order, as log, apply or revert has printed them"),
      "invert only one change: a zxid from log, or what apply or revert has printed"},
     {.more = apply_options, .help = "The other options are as for apply."},
@@ -444,23 +434,23 @@ static int end_job(struct apply_job *job, int code)
     return code;
 }
 
-int command_apply(struct tool *tool, int count, char **words)
+int command_apply(struct tool *tool, char **words)
 {
     struct apply_job job;
     int code = begin_job(&job, tool);
-    if (code == EXIT_DONE && (count != 2 || *words[0] == '\0'))
+    if (code == EXIT_DONE && *words[0] == '\0')
         code = WRONG_ARGUMENTS;
     job.directory = words[0];
     return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[1]) : code);
 }
 
-int command_revert(struct tool *tool, int count, char **words)
+int command_revert(struct tool *tool, char **words)
 {
     struct apply_job job;
     int code = begin_job(&job, tool);
     job.deletes = true;
     job.sending.in_steps |= job.undo.count > 0;
-    if (code == EXIT_DONE && (count != 1 || count_sources(&job) != 1 || job.exclusions.count > 0))
+    if (code == EXIT_DONE && (count_sources(&job) != 1 || job.exclusions.count > 0))
         code = WRONG_ARGUMENTS;
     return end_job(&job, code == EXIT_DONE ? run_apply_job(&job, words[0]) : code);
 }

@@ -6,7 +6,7 @@
 
 extern const struct option_row apply_options[], revert_options[];
 
-int command_apply(struct tool *tool, int count, char **words);
-int command_revert(struct tool *tool, int count, char **words);
+int command_apply(struct tool *tool, char **words);
+int command_revert(struct tool *tool, char **words);
 
 #endif

@@ -6,8 +6,9 @@
 #include "fs/pactctl/archive/subtree.h"
 #include "proto/base/memory.h"
 
-bool undo_parse(const char *text, struct undo *undo)
+bool undo_parse(const char *text, void *field)
 {
+    struct undo *undo = field;
     const bool has_cluster =
         strspn(text, "0123456789abcdef") == UNDO_CLUSTER_DIGITS && text[UNDO_CLUSTER_DIGITS] == ':';
     snprintf(undo->cluster, sizeof undo->cluster, "%s", has_cluster ? text : "");

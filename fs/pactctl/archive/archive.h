@@ -6,9 +6,9 @@
 
 extern const struct option_row backup_options[], export_options[], import_options[];
 
-int command_backup(struct tool *tool, int count, char **words);
-int command_export(struct tool *tool, int count, char **words);
-int command_import(struct tool *tool, int count, char **words);
+int command_backup(struct tool *tool, char **words);
+int command_export(struct tool *tool, char **words);
+int command_import(struct tool *tool, char **words);
 
 /* Reads a backup file, or standard input for "-". The caller frees the state. Returns EXIT_DONE, or prints a message
  * and returns another exit code. */

@@ -203,9 +203,9 @@ static int check_options(int arguments)
     return EXIT_DONE;
 }
 
-int command_backup(struct tool *tool, int count, char **words)
+int command_backup(struct tool *tool, char **words)
 {
-    int code = check_options(count);
+    int code = check_options(count_words(words));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[0];

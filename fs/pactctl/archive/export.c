@@ -62,8 +62,9 @@ const struct option_row export_options[] = {
     {0},
 };
 
-int command_export(struct tool *tool, int count, char **words)
+int command_export(struct tool *tool, char **words)
 {
+    const int count = count_words(words);
     struct output output;
     struct moment moment = {0};
     const char *backup = parsed.backup, *when = parsed.when;
@@ -72,8 +73,6 @@ int command_export(struct tool *tool, int count, char **words)
         return code;
     if (backup != NULL && when != NULL)
         return usage("export takes either --at or --from");
-    if (count != 1 && count != 2)
-        return WRONG_ARGUMENTS;
     if (backup != NULL && is_same_file(backup, words[count - 1]))
         return usage("%s is the backup itself; give the archive another name", words[count - 1]);
     struct subtree subtree = {.path = count == 2 ? words[0] : "/", .when = when, .backup = backup};

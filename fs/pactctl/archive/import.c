@@ -465,18 +465,16 @@ const struct option_row import_options[] = {
     {0},
 };
 
-int command_import(struct tool *tool, int count, char **words)
+int command_import(struct tool *tool, char **words)
 {
     struct import import = parsed;
     import.tool = tool;
     import.existing = deletes ? EXISTING_REPLACED_OR_DELETED : replaces ? EXISTING_REPLACED : EXISTING_REFUSED;
-    if (count == 0 || count > 2)
-        return WRONG_ARGUMENTS;
     import.source = words[0];
     import.is_live = is_server(import.source);
     if (import.is_live) /* With this default, the clients keep their chroot. */
         import.below = zk_chroot_of(without_end(words[0]));
-    if (count > 1)
+    if (words[1] != NULL)
         import.below = without_end(words[1]);
     if (import.below[0] != '\0' && (import.below[0] != '/' || check_path(import.below) != EXIT_DONE))
         return usage("%s is no absolute path", import.below);

@@ -255,12 +255,10 @@ static void free_editing(struct editing *editing)
         close(editing->lock);
 }
 
-int command_edit(struct tool *tool, int count, char **words)
+int command_edit(struct tool *tool, char **words)
 {
     struct editing editing = {.tool = tool, .lock = -1};
     struct runner runner;
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     editing.path = words[0];
     runner_begin(&runner);
     tool->mask = &runner.mask;

@@ -130,10 +130,9 @@ static int win(struct election *election)
     return locked_run_wait(&election->locked, look_at_election, election);
 }
 
-int command_elect(struct tool *tool, int count, char **words)
+int command_elect(struct tool *tool, char **words)
 {
     struct election election = parsed;
-    (void)count;
     int code = parse_elect(&election, words);
     if (code != EXIT_DONE)
         return code;

@@ -141,13 +141,11 @@ const struct option_row health_options[] = {
     {0},
 };
 
-int command_health(struct tool *tool, int count, char **words)
+int command_health(struct tool *tool, char **words)
 {
     (void)words;
     char text[NO_QUORUM_BYTES] = "";
     struct message message;
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
     if (code == EXIT_DONE && message.kind == MESSAGE_STATUS_REPLY)

@@ -17,12 +17,11 @@ const struct option_row hold_options[] = {
     {0},
 };
 
-int command_hold(struct tool *tool, int count, char **words)
+int command_hold(struct tool *tool, char **words)
 {
     struct guard guard = {.relay = RELAY_TO_CHILD, .leaves_orphans = leaves_orphans};
     struct statfs filesystem;
     (void)tool;
-    (void)count;
     guard.command = command_behind(words);
     if (guard.command == NULL)
         return WRONG_ARGUMENTS;

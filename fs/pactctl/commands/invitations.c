@@ -69,9 +69,9 @@ static int withdraw_invitation(struct tool *tool, const char *id)
     return code;
 }
 
-int command_invitations(struct tool *tool, int count, char **words)
+int command_invitations(struct tool *tool, char **words)
 {
-    if (count == 0)
+    if (words[0] == NULL)
         return list_invitations(tool);
     const char *id = operand_after("withdraw", words);
     return id != NULL ? withdraw_invitation(tool, id) : WRONG_ARGUMENTS;

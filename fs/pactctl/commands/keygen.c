@@ -21,11 +21,9 @@ const struct option_row keygen_options[] = {
     {0},
 };
 
-int command_keygen(struct tool *tool, int count, char **words)
+int command_keygen(struct tool *tool, char **words)
 {
     char text[256] = "";
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     const char *directory = words[0];
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
         return fail("%s: %s", directory, strerror(errno));

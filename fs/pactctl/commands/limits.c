@@ -156,15 +156,15 @@ static void warn_of_limit(const struct message_status *status)
         fail("warning: the tree takes %s already, so it cannot grow", size_text(status->tree_bytes, size));
 }
 
-int command_limits(struct tool *tool, int count, char **words)
+int command_limits(struct tool *tool, char **words)
 {
     struct request request = {.kind = OP_SET_LIMITS};
     struct message message;
     uint64_t zxid = 0;
     int code = EXIT_DONE;
-    for (int i = 0; i < count && code == EXIT_DONE; i++)
+    for (int i = 0; words[i] != NULL && code == EXIT_DONE; i++)
         code = parse_limit(words[i], &request.set_limits);
-    if (code == EXIT_DONE && count > 0)
+    if (code == EXIT_DONE && words[0] != NULL)
         code = set_limits(tool, &request, &zxid);
     if (code != EXIT_DONE)
         return code;

@@ -179,10 +179,8 @@ static int list_path(struct tool *tool, const char *path, bool by_pattern)
     return code;
 }
 
-int command_ls(struct tool *tool, int count, char **words)
+int command_ls(struct tool *tool, char **words)
 {
-    if (count > 1)
-        return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
-    return code == EXIT_DONE ? each_path(tool, count == 1 ? words[0] : "/", list_path) : code;
+    return code == EXIT_DONE ? each_path(tool, words[0] != NULL ? words[0] : "/", list_path) : code;
 }

@@ -227,10 +227,9 @@ static void export_token(struct lock_call *call)
     guard_export(&call->locked.guard, "PACTFS_LOCK_ZXID", text);
 }
 
-int command_lock(struct tool *tool, int count, char **words)
+int command_lock(struct tool *tool, char **words)
 {
     struct lock_call call = parsed;
-    (void)count;
     int code = parse_lock(&call, words);
     if (code != EXIT_DONE)
         return code;

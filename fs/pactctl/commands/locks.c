@@ -39,13 +39,11 @@ static void print_json(const struct lock_info *lock, const char *host, const cha
                          "start", (json_int_t)lock->start, "end", end, "zxid", (json_int_t)lock->granted_zxid));
 }
 
-int command_locks(struct tool *tool, int count, char **words)
+int command_locks(struct tool *tool, char **words)
 {
     (void)words;
     struct reply reply = {0};
     const char *path = NULL; /* of the znode whose locks come next */
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_LOCKS, &reply);
     const int session_digits = count_session_digits(reply);
     if (code == EXIT_DONE && !tool->json)

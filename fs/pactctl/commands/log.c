@@ -161,17 +161,15 @@ const struct option_row log_options[] = {
     {0},
 };
 
-int command_log(struct tool *tool, int count, char **words)
+int command_log(struct tool *tool, char **words)
 {
     struct listing listing = {.tool = tool, .query = {.kind = QUERY_AUDIT, .follows = parsed.follows}};
     int code = parsed.since != NULL ? parse_since(parsed.since, &listing.query.moment) : EXIT_DONE;
     if (code != EXIT_DONE)
         return code;
-    if (count > 1)
-        return WRONG_ARGUMENTS;
-    listing.path = count > 0 ? words[0] : "/";
+    listing.path = words[0] != NULL ? words[0] : "/";
     listing.query.at = where_of(listing.path);
-    listing.query.depth = parsed.is_recursive || count == 0 ? QUERY_ALL_BELOW : 1;
+    listing.query.depth = parsed.is_recursive || words[0] == NULL ? QUERY_ALL_BELOW : 1;
     if (listing.query.follows)
         exit_on_signals();
     code = check_path(listing.path);

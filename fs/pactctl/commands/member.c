@@ -299,10 +299,8 @@ static const struct option_row add_options[] = {
     {0},
 };
 
-static int change_one_member(struct tool *tool, int count, char **words, enum member_change kind)
+static int change_one_member(struct tool *tool, char **words, enum member_change kind)
 {
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     struct requested_change change = {.op = {.change = kind, .observes = adds_observer},
                                       .spec = words[0],
                                       .outlook = "; it is in the list, and joins as soon as it can"};
@@ -322,28 +320,28 @@ static int change_one_member(struct tool *tool, int count, char **words, enum me
     return code;
 }
 
-static int verb_add(struct tool *tool, int count, char **words)
+static int verb_add(struct tool *tool, char **words)
 {
-    return change_one_member(tool, count, words, MEMBER_ADD);
+    return change_one_member(tool, words, MEMBER_ADD);
 }
 
-static int verb_remove(struct tool *tool, int count, char **words)
+static int verb_remove(struct tool *tool, char **words)
 {
-    return change_one_member(tool, count, words, MEMBER_REMOVE);
+    return change_one_member(tool, words, MEMBER_REMOVE);
 }
 
-static int verb_replace(struct tool *tool, int count, char **words)
+static int verb_replace(struct tool *tool, char **words)
 {
-    return change_one_member(tool, count, words, MEMBER_REPLACE);
+    return change_one_member(tool, words, MEMBER_REPLACE);
 }
 
 const struct command member_verbs[] = {
-    {"add", verb_add, add_options, GROUP_NONE, "ID=HOST:PEERPORT:CLIENTPORT [--observer]",
+    {"add", verb_add, add_options, GROUP_NONE, TAKES(1, 1), "ID=HOST:PEERPORT:CLIENTPORT [--observer]",
      "Add a member, and wait until it has caught up.", "", .example = "4=10.0.0.4:7281:7181"},
-    {"remove", verb_remove, NULL, GROUP_NONE, "ID", "Remove a member.", "", .example = "4"},
-    {"replace", verb_replace, NULL, GROUP_NONE, "ID=HOST:PEERPORT:CLIENTPORT",
+    {"remove", verb_remove, NULL, GROUP_NONE, TAKES(1, 1), "ID", "Remove a member.", "", .example = "4"},
+    {"replace", verb_replace, NULL, GROUP_NONE, TAKES(1, 1), "ID=HOST:PEERPORT:CLIENTPORT",
      "Give a member's id to a new replica, and wait until it has caught up.", "", .example = "3=10.0.0.9:7281:7181"},
-    {"set", member_set, NULL, GROUP_NONE, "ID=HOST:PEERPORT:CLIENTPORT[,…]",
+    {"set", member_set, NULL, GROUP_NONE, TAKES(1, 1), "ID=HOST:PEERPORT:CLIENTPORT[,…]",
      "Add and remove voters until they are those of the list.", "The command does not wait for a new member.",
      .example = "1=a:7281:7181,2=b:7281:7181,3=c:7281:7181"},
     {0},

@@ -140,12 +140,10 @@ static int change_member(struct tool *tool, enum member_change change, uint32_t 
     return fail("member %u: %s", id, member_error_text(change, code));
 }
 
-int member_set(struct tool *tool, int count, char **words)
+int member_set(struct tool *tool, char **words)
 {
     struct membership wanted = {0};
     struct removals removals = {0};
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     int code = read_voters(words[0], &wanted);
     if (code == EXIT_DONE)
         code = connect_without_tree(tool, FOR_WRITES, NULL);

@@ -62,13 +62,11 @@ static void print_grants_json(const struct query_item *principal, struct reply *
                          is->fixed ? json_integer(is->gid) : json_null(), "grants", grants));
 }
 
-int command_principals(struct tool *tool, int count, char **words)
+int command_principals(struct tool *tool, char **words)
 {
     (void)words;
     struct reply reply = {0};
     struct query_item item;
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_PRINCIPALS, &reply);
     if (code == EXIT_DONE && !tool->json)
         printf("%-24s %4s %-12s %-4s %s\n", "NAME", "KEYS", "USER", "MAY", "PATH");
@@ -114,13 +112,11 @@ static void print_access_text(const struct query_item *item, const char *path)
     putchar('\n');
 }
 
-int command_whoami(struct tool *tool, int count, char **words)
+int command_whoami(struct tool *tool, char **words)
 {
     struct reply reply = {0};
     struct query_item item = {0};
-    const char *path = count == 1 ? words[0] : "/";
-    if (count > 1)
-        return WRONG_ARGUMENTS;
+    const char *path = words[0] != NULL ? words[0] : "/";
     if (check_path(path) != EXIT_DONE)
         return EXIT_USAGE;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
@@ -238,9 +234,9 @@ static int run_grant(struct tool *tool, char **words, struct request *request, c
                           known && info.granted_keys > 0 ? KEY_ONLY_PENDING : KEY_NEW_OR_PENDING);
 }
 
-int principal_parse_grant(int count, char **words, struct request *request)
+int principal_parse_grant(char **words, struct request *request)
 {
-    if (count != 3 || (strcmp(words[2], "r") != 0 && strcmp(words[2], "rw") != 0))
+    if (count_words(words) != 3 || (strcmp(words[2], "r") != 0 && strcmp(words[2], "rw") != 0))
         return WRONG_ARGUMENTS;
     request->grant.name = bytes_of_text(words[0]);
     request->grant.at = where_of(words[1]);
@@ -263,20 +259,18 @@ const struct option_row grant_options[] = {
     {0},
 };
 
-int command_grant(struct tool *tool, int count, char **words)
+int command_grant(struct tool *tool, char **words)
 {
     struct request request = {.kind = OP_GRANT, .grant = parsed.user};
-    const int code = principal_parse_grant(count, words, &request);
+    const int code = principal_parse_grant(words, &request);
     return code == EXIT_DONE ? run_grant(tool, words, &request, parsed.key_path) : code;
 }
 
-int command_revoke(struct tool *tool, int count, char **words)
+int command_revoke(struct tool *tool, char **words)
 {
     struct item_principal info;
     bool known;
-    if (count != 1 && count != 2)
-        return WRONG_ARGUMENTS;
-    if (count == 2 && check_path(words[1]) != EXIT_DONE)
+    if (words[1] != NULL && check_path(words[1]) != EXIT_DONE)
         return EXIT_USAGE;
     int code = principal_look_up(tool, words[0], &known, &info);
     if (code != EXIT_DONE)
@@ -284,7 +278,7 @@ int command_revoke(struct tool *tool, int count, char **words)
     if (!known)
         return fail("%s: no such principal", words[0]);
     struct request request = {.kind = OP_REVOKE, .revoke = {.name = bytes_of_text(words[0])}};
-    if (count == 2)
+    if (words[1] != NULL)
         request.revoke.at = where_of(words[1]);
     return principal_submit(tool, &request, words[0]);
 }
@@ -296,11 +290,11 @@ const struct option_row rekey_options[] = {
     {0},
 };
 
-int command_rekey(struct tool *tool, int count, char **words)
+int command_rekey(struct tool *tool, char **words)
 {
     struct item_principal info;
     bool known;
-    if (count != 1 || parsed.ends_old == (parsed.key_path != NULL))
+    if (parsed.ends_old == (parsed.key_path != NULL))
         return WRONG_ARGUMENTS;
     const char *name = words[0];
     int code = principal_look_up(tool, name, &known, &info);

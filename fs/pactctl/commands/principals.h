@@ -6,7 +6,7 @@
 #include "fs/pactctl/tool/ask.h"
 
 /* Reads NAME PATH r|rw into an OP_GRANT, which borrows the words. Returns an exit code, or WRONG_ARGUMENTS. */
-int principal_parse_grant(int count, char **words, struct request *request);
+int principal_parse_grant(char **words, struct request *request);
 /* Says what a valid name is, and returns EXIT_USAGE. */
 int principal_refuse_name(const char *name);
 /* Opens a session and looks up a principal. *known says whether the principal exists. */

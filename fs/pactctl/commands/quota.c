@@ -68,12 +68,12 @@ static int show_quota(struct tool *tool, const char *path)
 /* With this empty table, a word that begins with a dash is refused as an option. */
 const struct option_row quota_options[] = {{0}};
 
-int command_quota(struct tool *tool, int count, char **words)
+int command_quota(struct tool *tool, char **words)
 {
     struct request request = {.kind = OP_SET_QUOTA};
     struct result result;
-    const bool sets = count == 3;
-    if (sets ? !read_quota(words + 1, &request.set_quota) : count != 1)
+    const bool sets = words[1] != NULL;
+    if (sets && (words[2] == NULL || !read_quota(words + 1, &request.set_quota)))
         return WRONG_ARGUMENTS;
     const char *path = words[0];
     if (check_path(path) != EXIT_DONE)

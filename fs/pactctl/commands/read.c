@@ -79,10 +79,8 @@ static int stat_path(struct tool *tool, const char *path, bool by_pattern)
     return EXIT_DONE;
 }
 
-int command_stat(struct tool *tool, int count, char **words)
+int command_stat(struct tool *tool, char **words)
 {
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, words[0], stat_path) : code;
 }
@@ -111,10 +109,8 @@ static int get_path(struct tool *tool, const char *path, bool by_pattern)
     return code;
 }
 
-int command_get(struct tool *tool, int count, char **words)
+int command_get(struct tool *tool, char **words)
 {
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     int code = connect_without_tree(tool, FOR_QUERIES, NULL);
     return code == EXIT_DONE ? each_path(tool, words[0], get_path) : code;
 }
@@ -122,13 +118,11 @@ int command_get(struct tool *tool, int count, char **words)
 /* --- sync, sessions, digest --- */
 
 /* An answer has all that was committed before, and it is this one's own that is waited for. */
-int command_sync(struct tool *tool, int count, char **words)
+int command_sync(struct tool *tool, char **words)
 {
     (void)words;
     struct reply reply = {0};
     struct query_item item = {0};
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_STATE, &reply);
     reply_next(&reply, &item);
     reply_free(&reply);
@@ -179,13 +173,13 @@ static bool has_verified_session(struct reply reply)
     return false;
 }
 
-int command_sessions(struct tool *tool, int count, char **words)
+int command_sessions(struct tool *tool, char **words)
 {
     struct reply reply = {0};
     const char *id = operand_after("end", words);
     if (id != NULL)
         return sessions_end(tool, id);
-    if (count != 0)
+    if (words[0] != NULL)
         return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_SESSIONS, &reply);
     const bool tells_verified = has_verified_session(reply);
@@ -198,14 +192,12 @@ int command_sessions(struct tool *tool, int count, char **words)
     return code;
 }
 
-int command_digest(struct tool *tool, int count, char **words)
+int command_digest(struct tool *tool, char **words)
 {
     (void)words;
     struct reply reply = {0};
     struct query_item item = {0};
     char text[17];
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     int code = ask_all(tool, QUERY_STATE, &reply);
     reply_next(&reply, &item);
     reply_free(&reply);

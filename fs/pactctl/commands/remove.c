@@ -130,24 +130,14 @@ static int remove_one(struct tool *tool, const char *path, bool by_pattern)
     return code;
 }
 
-static bool is_recursive;
-
-const struct option_row rm_command_options[] = {
-    {"-r", OPTION_FLAG(is_recursive), "delete the whole subtree", .precedes_operand = true},
-    {.more = rm_options},
-};
-
-int command_rm(struct tool *tool, int count, char **words)
+int command_rm(struct tool *tool, char **words)
 {
     struct request request;
-    if (is_recursive && count != 1)
-        return usage(RECURSIVE_REFUSAL);
-    int code = usage_if(make_rm_request(count, words, &request));
+    bool deep;
+    int code = usage_if(make_rm_request(words, &request, &deep));
     if (code != EXIT_DONE)
         return code;
     removed_version = request.delete.version;
-    if (is_recursive && removed_version != NO_VERSION_CHECK)
-        return usage(RECURSIVE_REFUSAL);
     code = connect_without_tree(tool, FOR_WRITES, NULL);
-    return code == EXIT_DONE ? each_path(tool, words[0], is_recursive ? remove_tree : remove_one) : code;
+    return code == EXIT_DONE ? each_path(tool, words[0], deep ? remove_tree : remove_one) : code;
 }

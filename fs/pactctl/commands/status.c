@@ -104,13 +104,11 @@ static void print_text(const struct message_status *status)
     status_print_members(stdout, status);
 }
 
-int command_status(struct tool *tool, int count, char **words)
+int command_status(struct tool *tool, char **words)
 {
     (void)words;
     char text[256] = "";
     struct message message;
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     struct arena *arena = arena_new();
     int code = status_ask(tool, arena, &message, text, sizeof text);
     if (code == EXIT_DONE && message.kind != MESSAGE_STATUS_REPLY)

@@ -128,10 +128,8 @@ static int commit(struct tool *tool, struct txn *txn)
     return EXIT_DONE;
 }
 
-int command_txn(struct tool *tool, int count, char **words)
+int command_txn(struct tool *tool, char **words)
 {
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     bool standard_input = strcmp(words[0], "-") == 0;
     FILE *file = standard_input ? stdin : fopen(words[0], "r");
     if (file == NULL)

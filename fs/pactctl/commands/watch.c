@@ -545,8 +545,9 @@ const struct option_row watch_options[] = {
     {0},
 };
 
-int command_watch(struct tool *tool, int count, char **words)
+int command_watch(struct tool *tool, char **words)
 {
+    int count = count_words(words);
     char **command = cut_command(&count, words);
     struct watch watch = {.tool = tool, .deep = parsed.deep, .mirror = {.tool = tool}, .main_thread = pthread_self()};
     if (count > 1 || (command != NULL && *command == NULL))

@@ -41,13 +41,13 @@ static int take_input(const char *value, struct bytes *data, char **input)
     return *input == NULL || ferror(stdin) ? fail("cannot read standard input") : EXIT_DONE;
 }
 
-int command_set(struct tool *tool, int count, char **words)
+int command_set(struct tool *tool, char **words)
 {
     struct request request;
     struct result result;
     struct edit edits[2];
     char *input;
-    int code = usage_if(make_set_request(count, words, &request, edits));
+    int code = usage_if(make_set_request(words, &request, edits));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[0];
@@ -137,11 +137,11 @@ static bool is_option_of_create(const char *word)
     return row != NULL;
 }
 
-int command_create(struct tool *tool, int count, char **words)
+int command_create(struct tool *tool, char **words)
 {
     struct request request;
     char *input;
-    int code = usage_if(make_create_request(count, words, &request));
+    int code = usage_if(make_create_request(words, &request));
     if (code != EXIT_DONE)
         return code;
     const char *path = words[0], *value = words[1];
@@ -180,17 +180,15 @@ const struct option_row mkdir_options[] = {
     {0},
 };
 
-int command_mkdir(struct tool *tool, int count, char **words)
+int command_mkdir(struct tool *tool, char **words)
 {
-    if (count == 0)
-        return WRONG_ARGUMENTS;
-    for (int i = 0; i < count; i++)
+    for (int i = 0; words[i] != NULL; i++)
         if (check_path(words[i]) != EXIT_DONE)
             return EXIT_USAGE;
     int code = connect_without_tree(tool, FOR_WRITES, NULL);
     if (code != EXIT_DONE)
         return code;
-    for (int i = 0; i < count; i++)
+    for (int i = 0; words[i] != NULL; i++)
         if (make_one(tool, words[i], makes_parents) != EXIT_DONE)
             code = EXIT_FAILED;
     return code;

@@ -190,12 +190,6 @@ static bool is_wrong_name(const char *name)
     return name != NULL && host_key_check_name(name) != EXIT_DONE;
 }
 
-static int verb_status(struct tool *tool, int count, char **words)
-{
-    (void)words;
-    return count == 0 ? host_status(tool) : WRONG_ARGUMENTS;
-}
-
 static const struct option_row configure_options[] = {
     {"-n", OPTION_FLAG(parsed.is_trial), "only check"},
     {"--wait", OPTION_DURATION(parsed.wait_ms, "TIME", "a duration, such as 2m"),
@@ -203,9 +197,9 @@ static const struct option_row configure_options[] = {
     {0},
 };
 
-static int verb_configure(struct tool *tool, int count, char **words)
+static int verb_configure(struct tool *tool, char **words)
 {
-    return count == 1 ? host_configure(tool, words[0], parsed.is_trial, parsed.wait_ms) : WRONG_ARGUMENTS;
+    return host_configure(tool, words[0], parsed.is_trial, parsed.wait_ms);
 }
 
 static const struct option_row upgrade_options[] = {
@@ -215,19 +209,9 @@ static const struct option_row upgrade_options[] = {
     {0},
 };
 
-static int verb_upgrade(struct tool *tool, int count, char **words)
+static int verb_upgrade(struct tool *tool, char **words)
 {
-    return count == 1 ? host_upgrade(tool, words[0], parsed.force, parsed.wait_ms) : WRONG_ARGUMENTS;
-}
-
-static int verb_move(struct tool *tool, int count, char **words)
-{
-    return count == 1 ? host_move(tool, words[0]) : WRONG_ARGUMENTS;
-}
-
-static int verb_renumber(struct tool *tool, int count, char **words)
-{
-    return count > 0 ? host_renumber(tool, (size_t)count, words) : WRONG_ARGUMENTS;
+    return host_upgrade(tool, words[0], parsed.force, parsed.wait_ms);
 }
 
 static const struct option_row host_revoke_options[] = {
@@ -235,9 +219,9 @@ static const struct option_row host_revoke_options[] = {
     {0},
 };
 
-static int verb_revoke(struct tool *tool, int count, char **words)
+static int verb_revoke(struct tool *tool, char **words)
 {
-    if (count != (parsed.is_self ? 0 : 1))
+    if (parsed.is_self != (words[0] == NULL))
         return WRONG_ARGUMENTS;
     return is_wrong_name(words[0]) ? EXIT_USAGE : host_revoke(tool, words[0]);
 }
@@ -249,10 +233,10 @@ static const struct option_row prune_options[] = {
     {0},
 };
 
-static int verb_prune(struct tool *tool, int count, char **words)
+static int verb_prune(struct tool *tool, char **words)
 {
     (void)words;
-    return count == 0 && parsed.unseen_ms != 0 ? host_prune(tool, parsed.unseen_ms, parsed.is_trial) : WRONG_ARGUMENTS;
+    return parsed.unseen_ms != 0 ? host_prune(tool, parsed.unseen_ms, parsed.is_trial) : WRONG_ARGUMENTS;
 }
 
 static const struct option_row host_rekey_options[] = {
@@ -261,11 +245,9 @@ static const struct option_row host_rekey_options[] = {
     {0},
 };
 
-static int verb_rekey(struct tool *tool, int count, char **words)
+static int verb_rekey(struct tool *tool, char **words)
 {
     (void)words;
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     return is_wrong_name(parsed.name) ? EXIT_USAGE : rekey_host(tool, parsed.name);
 }
 
@@ -275,45 +257,39 @@ static const struct option_row retire_options[] = {
     {0},
 };
 
-static int verb_retire(struct tool *tool, int count, char **words)
+static int verb_retire(struct tool *tool, char **words)
 {
-    if (count > 1)
-        return WRONG_ARGUMENTS;
     if (is_wrong_name(words[0]))
         return EXIT_USAGE;
-    return retire_shared_key(tool, count == 1 ? words[0] : "mount", parsed.force, parsed.only_old);
-}
-
-static int verb_restart_paths(struct tool *tool, int count, char **words)
-{
-    (void)tool;
-    return count == 1 ? host_restart_paths(words[0]) : WRONG_ARGUMENTS;
+    return retire_shared_key(tool, words[0] != NULL ? words[0] : "mount", parsed.force, parsed.only_old);
 }
 
 const struct command host_verbs[] = {
-    {"status", verb_status, NULL, GROUP_NONE, "", "Show this host's role, and its stopped and outdated units.", "",
-     .example = ""},
-    {"configure", verb_configure, configure_options, GROUP_NONE, "FILE",
+    {"status", host_status, NULL, GROUP_NONE, TAKES(0, 0), "",
+     "Show this host's role, and its stopped and outdated units.", "", .example = ""},
+    {"configure", verb_configure, configure_options, GROUP_NONE, TAKES(1, 1), "FILE",
      "Check the settings in FILE, and restart the replica with them.", "", .example = "-n settings.conf"},
-    {"upgrade", verb_upgrade, upgrade_options, GROUP_NONE, "replica [--wait TIME] | mounts [--force]",
+    {"upgrade", verb_upgrade, upgrade_options, GROUP_NONE, TAKES(1, 1), "replica [--wait TIME] | mounts [--force]",
      "Make this host's outdated units run the installed programs.",
      "upgrade replica  restart the replica when the other members are healthy\n"
      "upgrade mounts   reload the mounts",
      .example = "replica"},
-    {"move", verb_move, NULL, GROUP_NONE, "ADDRESS", "Give this host's member a new address, and restart the replica.",
-     "ADDRESS is HOST, or HOST:PEERPORT:CLIENTPORT.", .example = "10.0.0.13"},
-    {"renumber", verb_renumber, NULL, GROUP_NONE, "OLD=NEW…", "Replace the hosts OLD by NEW in this host's files.",
+    {"move", host_move, NULL, GROUP_NONE, TAKES(1, 1), "ADDRESS",
+     "Give this host's member a new address, and restart the replica.", "ADDRESS is HOST, or HOST:PEERPORT:CLIENTPORT.",
+     .example = "10.0.0.13"},
+    {"renumber", host_renumber, NULL, GROUP_NONE, TAKES(1, ANY), "OLD=NEW…",
+     "Replace the hosts OLD by NEW in this host's files.",
      "Run the command on every host when all members move at once.",
      .example = "10.0.0.1=10.0.0.21 10.0.0.2=10.0.0.22"},
-    {"revoke", verb_revoke, host_revoke_options, GROUP_NONE, "NAME | --self",
+    {"revoke", verb_revoke, host_revoke_options, GROUP_NONE, TAKES(0, 1), "NAME | --self",
      "Refuse a host's key, end its sessions and free its locks.", "", .example = "laptop"},
-    {"prune", verb_prune, prune_options, GROUP_NONE, "", "Revoke the hosts that have not used their key for TIME.", "",
-     .example = "--unseen 30d -n"},
-    {"rekey", verb_rekey, host_rekey_options, GROUP_NONE, "",
+    {"prune", verb_prune, prune_options, GROUP_NONE, TAKES(0, 0), "",
+     "Revoke the hosts that have not used their key for TIME.", "", .example = "--unseen 30d -n"},
+    {"rekey", verb_rekey, host_rekey_options, GROUP_NONE, TAKES(0, 0), "",
      "Give this host a key of its own, or a new key for a new replica.key.", "", .example = ""},
-    {"retire-shared-key", verb_retire, retire_options, GROUP_NONE, "[--force | --old] [PRINCIPAL]",
+    {"retire-shared-key", verb_retire, retire_options, GROUP_NONE, TAKES(0, 1), "[--force | --old] [PRINCIPAL]",
      "Refuse the key that the hosts of a principal have shared.", "The default PRINCIPAL is mount.", .example = ""},
-    {"restart-paths", verb_restart_paths, NULL, GROUP_NONE, "UNIT",
+    {"restart-paths", host_restart_paths, NULL, GROUP_NONE, TAKES(1, 1), "UNIT",
      "Restart the .path units that watch the mount of UNIT.", "A mount's unit runs this command itself.",
      .example = "pactfs@mnt-pact.service"},
     {0},

@@ -261,11 +261,11 @@ static int move_member(struct move *move, const char *address)
     return EXIT_DONE;
 }
 
-int host_move(struct tool *tool, const char *address)
+int host_move(struct tool *tool, char **words)
 {
     struct move move = {.survey_ms = INQUIRY_MS};
     const int code = open_move(&move, tool);
-    return close_move(&move, code == EXIT_DONE ? move_member(&move, address) : code);
+    return close_move(&move, code == EXIT_DONE ? move_member(&move, words[0]) : code);
 }
 
 /* --- renumber --- */
@@ -280,10 +280,10 @@ static int renumber(struct move *move)
     return code;
 }
 
-int host_renumber(struct tool *tool, size_t count, char **pairs)
+int host_renumber(struct tool *tool, char **words)
 {
     struct move move = {.survey_ms = RENUMBER_SURVEY_MS};
-    if (renamings_parse(&move.renamings, count, pairs) != EXIT_DONE)
+    if (renamings_parse(&move.renamings, (size_t)count_words(words), words) != EXIT_DONE)
         return EXIT_USAGE;
     const int code = open_move(&move, tool);
     return close_move(&move, code == EXIT_DONE ? renumber(&move) : code);

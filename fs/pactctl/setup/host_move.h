@@ -7,9 +7,10 @@
 
 #include "fs/pactctl/tool/pactctl.h"
 
-/* Moves this host's member to HOST or HOST:PEERPORT:CLIENTPORT, and waits until the cluster has recorded that. */
-int host_move(struct tool *tool, const char *address);
-/* Replaces hosts by `pairs`, each OLD=NEW. It does not wait, because the other members may not be renumbered yet. */
-int host_renumber(struct tool *tool, size_t count, char **pairs);
+/* Moves this host's member to the address HOST or HOST:PEERPORT:CLIENTPORT, and waits until the cluster has recorded
+ * that. */
+int host_move(struct tool *tool, char **words);
+/* Replaces hosts by the words, each OLD=NEW. It does not wait, because the other members may not be renumbered yet. */
+int host_renumber(struct tool *tool, char **words);
 
 #endif

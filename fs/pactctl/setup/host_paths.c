@@ -81,9 +81,10 @@ static int restart_path(const char *unit, const char *mount_unit, const char *po
     return code == EXIT_DONE && interest == PATH_MAY_HAVE_CHANGED ? trigger_once(unit, mount_unit) : code;
 }
 
-int host_restart_paths(const char *mount_unit)
+int host_restart_paths(struct tool *tool, char **words)
 {
-    char *named = mounts_point_of(mount_unit);
+    (void)tool;
+    char *named = mounts_point_of(words[0]);
     if (named == NULL)
         return usage("host restart-paths takes the unit of a mount, such as pactfs@mnt-pact.service");
     alarm(PATIENCE_S);
@@ -92,7 +93,7 @@ int host_restart_paths(const char *mount_unit)
     int code = EXIT_DONE;
     for (size_t i = 0; i < units.count; i++) {
         alarm(PATIENCE_S);
-        if (restart_path(units.list[i], mount_unit, point) != EXIT_DONE)
+        if (restart_path(units.list[i], words[0], point) != EXIT_DONE)
             code = EXIT_FAILED;
     }
     free_paths(&units);

@@ -5,7 +5,9 @@
 #ifndef PACT_HOST_PATHS_H
 #define PACT_HOST_PATHS_H
 
-/* Restarts the .path units that watch something in this unit's mount. Returns an exit code. */
-int host_restart_paths(const char *mount_unit);
+#include "fs/pactctl/tool/pactctl.h"
+
+/* Restarts the .path units that watch something in the mount of the unit words[0]. Returns an exit code. */
+int host_restart_paths(struct tool *tool, char **words);
 
 #endif

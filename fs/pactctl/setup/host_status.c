@@ -53,8 +53,9 @@ static void print_host_status(const struct host *host)
     json_decref(outdated);
 }
 
-int host_status(struct tool *tool)
+int host_status(struct tool *tool, char **words)
 {
+    (void)words;
     struct host host;
     const int code = host_open(&host, tool, false);
     if (code == EXIT_DONE)

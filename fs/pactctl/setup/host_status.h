@@ -5,6 +5,6 @@
 #include "fs/pactctl/tool/pactctl.h"
 
 /* It asks no replica. Returns an exit code. */
-int host_status(struct tool *tool);
+int host_status(struct tool *tool, char **words);
 
 #endif

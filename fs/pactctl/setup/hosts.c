@@ -259,12 +259,10 @@ static void free_listing(struct listing *listing)
     reply_free(&listing->locks);
 }
 
-int command_hosts(struct tool *tool, int count, char **words)
+int command_hosts(struct tool *tool, char **words)
 {
     (void)words;
     struct listing listing = {0};
-    if (count != 0)
-        return WRONG_ARGUMENTS;
     const int code = gather_listing(tool, &listing);
     if (code == EXIT_DONE && !tool->json)
         printf(HOST_ROW "LOCKS\n", "NAME", "ROLE", "KEY", "ACCESS", "ADDRESS", "VERSION", "SEEN");

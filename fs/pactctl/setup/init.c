@@ -120,12 +120,10 @@ const struct option_row init_options[] = {
     {0},
 };
 
-int command_init(struct tool *tool, int count, char **words)
+int command_init(struct tool *tool, char **words)
 {
     struct member_place place;
     struct host host;
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     int code = place_parse(words[0], &place);
     if (code != EXIT_DONE)
         return code;

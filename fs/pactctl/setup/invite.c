@@ -182,9 +182,9 @@ static void print_invitation(const struct tool *tool, const struct invite *invit
         fputs("This line admits a host: keep it secret. On the other host, run pactctl join - and paste it.\n", stderr);
 }
 
-static int parse_grant(int count, char **words, struct request *request)
+static int parse_grant(char **words, struct request *request)
 {
-    const int code = principal_parse_grant(count, words, request);
+    const int code = principal_parse_grant(words, request);
     if (code != EXIT_DONE)
         return code;
     if (strcmp(words[0], "mount") == 0)
@@ -214,23 +214,23 @@ const struct option_row invite_options[] = {
     {0},
 };
 
-static int parse_invite(int count, char **words, struct invite *invite)
+static int parse_invite(char **words, struct invite *invite)
 {
-    if (grants ? invite->with_replica : count != 0)
+    if (grants ? invite->with_replica : words[0] != NULL)
         return WRONG_ARGUMENTS;
     if (!grants)
         return EXIT_DONE;
     invite->grant = words;
-    const int code = parse_grant(count, invite->grant, &invite->grant_request);
+    const int code = parse_grant(invite->grant, &invite->grant_request);
     invite->to_store.name = invite->grant_request.grant.name;
     return code;
 }
 
-int command_invite(struct tool *tool, int count, char **words)
+int command_invite(struct tool *tool, char **words)
 {
     struct invite invite = parsed;
     struct invitation *invitation = &invite.invitation;
-    int code = parse_invite(count, words, &invite);
+    int code = parse_invite(words, &invite);
     if (code == EXIT_DONE)
         code = find_cluster(tool);
     if (code == EXIT_DONE)

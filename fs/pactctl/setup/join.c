@@ -478,14 +478,14 @@ const struct option_row join_options[] = {
 };
 
 /* No message quotes an argument that could be a misplaced invitation, because error output often ends up in logs. */
-int command_join(struct tool *tool, int count, char **words)
+int command_join(struct tool *tool, char **words)
 {
     struct join join = {.name = parsed.name, .replaced = (uint32_t)parsed.replaced};
     if (parsed.address != NULL && place_parse(parsed.address, &join.place) != EXIT_DONE)
         return EXIT_USAGE;
     if (join.name != NULL && host_key_check_name(join.name) != EXIT_DONE)
         return EXIT_USAGE;
-    if (count != 1 || strcmp(words[0], "-") != 0)
+    if (count_words(words) != 1 || strcmp(words[0], "-") != 0)
         return usage("join takes - and reads the invitation from standard input, because others can see arguments");
     int code = read_invitation(&join);
     if (code != EXIT_DONE)

@@ -313,11 +313,10 @@ const struct option_row leave_options[] = {
     {0},
 };
 
-int command_leave(struct tool *tool, int count, char **words)
+int command_leave(struct tool *tool, char **words)
 {
-    (void)words;
     struct leave leave = parsed;
-    if (count != 0)
+    if (words[0] != NULL)
         return usage("leave takes only options; it acts on this host");
     const int code = host_open(&leave.host, tool, false);
     return host_close(&leave.host, code == EXIT_DONE ? run_leave(&leave) : code);

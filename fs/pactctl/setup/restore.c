@@ -248,12 +248,10 @@ const struct option_row restore_options[] = {
     {0},
 };
 
-int command_restore(struct tool *tool, int count, char **words)
+int command_restore(struct tool *tool, char **words)
 {
     struct restore_command restore = parsed;
     restore.force |= restore.again;
-    if (count != 1)
-        return WRONG_ARGUMENTS;
     int code = backup_load(words[0], &restore.backup);
     if (code != EXIT_DONE)
         return code;

@@ -7,11 +7,11 @@
 extern const struct option_row init_options[], invite_options[], join_options[], leave_options[], restore_options[];
 extern const struct command host_verbs[];
 
-int command_init(struct tool *tool, int count, char **words);
-int command_invite(struct tool *tool, int count, char **words);
-int command_hosts(struct tool *tool, int count, char **words);
-int command_join(struct tool *tool, int count, char **words);
-int command_leave(struct tool *tool, int count, char **words);
-int command_restore(struct tool *tool, int count, char **words);
+int command_init(struct tool *tool, char **words);
+int command_invite(struct tool *tool, char **words);
+int command_hosts(struct tool *tool, char **words);
+int command_join(struct tool *tool, char **words);
+int command_leave(struct tool *tool, char **words);
+int command_restore(struct tool *tool, char **words);
 
 #endif

@@ -6,7 +6,7 @@
 
 extern const struct option_row from_zookeeper_options[], to_zookeeper_options[];
 
-int command_from_zookeeper(struct tool *tool, int count, char **words);
-int command_to_zookeeper(struct tool *tool, int count, char **words);
+int command_from_zookeeper(struct tool *tool, char **words);
+int command_to_zookeeper(struct tool *tool, char **words);
 
 #endif

@@ -228,7 +228,7 @@ static int go_to_pactd(struct switch_run *run)
     return position == ON_WAY_BACK ? abort_way_back(run) : phases_finish(run);
 }
 
-int command_from_zookeeper(struct tool *tool, int count, char **words)
+int command_from_zookeeper(struct tool *tool, char **words)
 {
-    return switch_command(tool, false, count, words, go_to_pactd);
+    return switch_command(tool, false, words, go_to_pactd);
 }

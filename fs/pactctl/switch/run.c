@@ -3,10 +3,10 @@
 #include "fs/pactctl/switch/servers.h"
 #include "fs/pactctl/switch/summary.h"
 
-int switch_command(struct tool *tool, bool is_way_back, int count, char **words, int (*go)(struct switch_run *run))
+int switch_command(struct tool *tool, bool is_way_back, char **words, int (*go)(struct switch_run *run))
 {
     struct switch_run run;
-    int code = switch_open(&run, tool, is_way_back, count, words);
+    int code = switch_open(&run, tool, is_way_back, words);
     if (code == EXIT_DONE)
         code = servers_check_unit(&run);
     if (code != EXIT_DONE)

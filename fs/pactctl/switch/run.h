@@ -5,6 +5,6 @@
 #include "fs/pactctl/switch/switch.h"
 
 /* `go` sets the run's outcome. Both functions return an exit code. */
-int switch_command(struct tool *tool, bool is_way_back, int count, char **words, int (*go)(struct switch_run *run));
+int switch_command(struct tool *tool, bool is_way_back, char **words, int (*go)(struct switch_run *run));
 
 #endif

@@ -6,33 +6,23 @@
 #include "proto/base/number.h"
 
 static struct switch_run parsed;
+static const char *accepted_names;
 
 /* A name that begins with a dash is the next option, after a forgotten value. */
-static bool is_option_value(const char *text)
-{
-    return *text != '\0' && *text != '-';
-}
-
-static bool parse_accepted(const char *text, void *field)
-{
-    findings_accept(field, text);
-    return is_option_value(text);
-}
-
-static bool parse_unit_name(const char *text, void *field)
+static bool parse_name(const char *text, void *field)
 {
     *(const char **)field = text;
-    return is_option_value(text);
+    return *text != '\0' && *text != '-';
 }
 
 const struct option_row from_zookeeper_options[] = {
     {"-n", OPTION_FLAG(parsed.is_trial),
      "change nothing; list the obstacles and pactd's settings, while ZooKeeper runs"},
     {"-f", OPTION_FLAG(parsed.findings.is_forced), "go on in spite of all refusals that name this option"},
-    {"--accept", OPTION_CUSTOM(parsed.findings, parse_accepted, "NAME", "names of refusals, with commas"),
+    {"--accept", OPTION_CUSTOM(accepted_names, parse_name, "NAME", "names of refusals, with commas"),
      "go on in spite of the refusal with this name; commas separate names"},
     {"--anew", OPTION_FLAG(parsed.is_anew), "convert even if ZooKeeper has not served here since to-zookeeper"},
-    {"--unit", OPTION_CUSTOM(parsed.zookeeper_unit, parse_unit_name, "UNIT", "the name of ZooKeeper's systemd unit"),
+    {"--unit", OPTION_CUSTOM(parsed.zookeeper_unit, parse_name, "UNIT", "the name of ZooKeeper's systemd unit"),
      "stop and disable this systemd unit of ZooKeeper"},
     {0},
 };
@@ -40,17 +30,19 @@ const struct option_row from_zookeeper_options[] = {
 const struct option_row to_zookeeper_options[] = {
     {"-n", OPTION_FLAG(parsed.is_trial), "change nothing; list the obstacles and losses, while pactd runs"},
     {"-f", OPTION_FLAG(parsed.findings.is_forced), "go on in spite of all refusals that name this option"},
-    {"--accept", OPTION_CUSTOM(parsed.findings, parse_accepted, "NAME", "names of refusals, with commas"),
+    {"--accept", OPTION_CUSTOM(accepted_names, parse_name, "NAME", "names of refusals, with commas"),
      "go on in spite of the refusal with this name"},
-    {"--unit", OPTION_CUSTOM(parsed.zookeeper_unit, parse_unit_name, "UNIT", "the name of ZooKeeper's systemd unit"),
+    {"--unit", OPTION_CUSTOM(parsed.zookeeper_unit, parse_name, "UNIT", "the name of ZooKeeper's systemd unit"),
      "enable and start this systemd unit of ZooKeeper"},
     {0},
 };
 
-static int read_switch_arguments(struct switch_run *run, int count, char **words)
+static int read_switch_arguments(struct switch_run *run, char **words)
 {
-    if (count < 1 || count > 2 || *words[count - 1] == '\0')
+    if (*words[count_words(words) - 1] == '\0')
         return WRONG_ARGUMENTS;
+    if (accepted_names != NULL)
+        findings_accept(&run->findings, accepted_names);
     run->findings.lists_all = run->is_trial;
     run->data_path = words[1];
     return zoo_cfg_read(words[0], &run->cfg);
@@ -126,14 +118,14 @@ static int check_separate(const struct switch_run *run)
     return EXIT_DONE;
 }
 
-int switch_open(struct switch_run *run, struct tool *tool, bool is_way_back, int count, char **words)
+int switch_open(struct switch_run *run, struct tool *tool, bool is_way_back, char **words)
 {
     *run = parsed;
     run->tool = tool;
     run->is_way_back = is_way_back;
     signal(SIGPIPE, SIG_IGN); /* A lost ssh connection must not end the process halfway. */
     signal(SIGXFSZ, SIG_IGN);
-    int code = read_switch_arguments(run, count, words);
+    int code = read_switch_arguments(run, words);
     if (code == EXIT_DONE)
         code = open_configured_host(run);
     if (code == EXIT_DONE && !run->is_trial && access(run->cfg.data_dir, F_OK) == 0)

@@ -91,7 +91,7 @@ struct switch_run {
 };
 
 /* Reads the operands and the configurations, and keeps other switches out. Call switch_close even after a failure. */
-int switch_open(struct switch_run *run, struct tool *tool, bool is_way_back, int count, char **words);
+int switch_open(struct switch_run *run, struct tool *tool, bool is_way_back, char **words);
 /* Returns `code`. */
 int switch_close(struct switch_run *run, int code);
 

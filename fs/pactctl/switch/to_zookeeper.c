@@ -195,7 +195,7 @@ static int go_to_zookeeper(struct switch_run *run)
     }
 }
 
-int command_to_zookeeper(struct tool *tool, int count, char **words)
+int command_to_zookeeper(struct tool *tool, char **words)
 {
-    return switch_command(tool, true, count, words, go_to_zookeeper);
+    return switch_command(tool, true, words, go_to_zookeeper);
 }

@@ -2,6 +2,8 @@
 #ifndef PACT_TOOL_COMMAND_H
 #define PACT_TOOL_COMMAND_H
 
+#include <limits.h>
+
 #include "fs/options/options.h"
 
 struct tool;
@@ -24,10 +26,11 @@ struct command {
     const char *name;
     /* The options are stored before the call. `words` are the operands, and NULL follows the last. Returns an exit
      * code, or WRONG_ARGUMENTS without a message. */
-    int (*run)(struct tool *tool, int count, char **words);
+    int (*run)(struct tool *tool, char **words);
     /* If a command has neither options nor verbs, an operand may begin with a dash even without "--". */
     const struct option_row *options;
     enum command_group group;
+    int least_operands, most_operands; /* TAKES gives both. With another number, the usage is printed. */
 
     /* The help, and the error for wrong arguments, come from these texts. */
     /* The end of the usage. The options that this text does not name are put before it. The parser reads the text too:
@@ -41,6 +44,9 @@ struct command {
      * name ends the table. */
     const struct command *verbs;
 };
+
+#define TAKES(least, most) (least), (most)
+enum { ANY = INT_MAX };
 
 /* What an option accepts if its value goes to parse_moment. */
 #define ACCEPTS_MOMENT "a zxid, or a time such as -10m or 2026-12-24T18:00"

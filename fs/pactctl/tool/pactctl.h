@@ -114,8 +114,8 @@ const char *operand_after(const char *keyword, char **words);
 int check_path(const char *path);
 /* Parses a zxid or a time. Returns an exit code. */
 int parse_moment(const char *text, struct moment *moment);
-/* Parses only a zxid, as pactctl log prints it in text or in JSON. Prints nothing. */
-bool parse_change_zxid(const char *text, uint64_t *zxid);
+/* Parses only a zxid, as pactctl log prints it in text or in JSON, into a uint64_t. Prints nothing. */
+bool parse_change_zxid(const char *text, void *zxid);
 enum { TIME_TEXT_BYTES = 40 };
 /* A time since 1970, to the second. */
 void time_text(int64_t ns, char text[TIME_TEXT_BYTES]);

@@ -41,11 +41,11 @@ int parse_moment(const char *text, struct moment *moment)
 }
 
 /* The zxid before a change must not be 0, which would mean now. */
-bool parse_change_zxid(const char *text, uint64_t *zxid)
+bool parse_change_zxid(const char *text, void *zxid)
 {
     struct moment moment;
     const bool is_zxid = moment_parse(text, &moment) == ERR_OK && moment.zxid > 1;
-    *zxid = moment.zxid;
+    *(uint64_t *)zxid = moment.zxid;
     return is_zxid;
 }
 
