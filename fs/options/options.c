@@ -176,7 +176,7 @@ char *options_parse(struct option_parser *parser, int count, char **words)
         if (result == OPTION_REFUSED)
             return option_refusal(parser, words[0]);
         const char **value = &values[index_of_names(parser, parser->row->names)], *earlier = *value;
-        *value = optarg;
+        *value = optarg != NULL ? optarg : "";
         char *wrong = store_once(parser, words[0], *value, earlier);
         const bool is_one_word_left = optind == count - 1 && words[optind] != parser->word;
         if (wrong != NULL || (parser->row->precedes_operand && is_one_word_left))

@@ -31,22 +31,23 @@ enum option_kind {
 struct option_row {
     const char *names; /* "-n", "--force" or "-s, --servers". A row without names ends a table. */
 
-    /* One of the macros below sets these fields. */
-    enum option_kind kind;
+    /* One of the macros below sets these fields, and `kind`. */
     const char *value_name; /* The value's name in the help, such as "FILE". NULL for a flag. */
     const char *accepts;    /* It completes the error "--metrics takes …". */
     int64_t least, most;
     bool (*parse)(const char *text, void *field);
     void *field;
 
-    const char *help;      /* NULL hides the option from the help, the usage and the completion. */
-    const char *usage;     /* It replaces "[--name VALUE]" in the usage, and may name later options too. */
+    const char *help;  /* NULL hides the option from the help, the usage and the completion. */
+    const char *usage; /* It replaces "[--name VALUE]" in the usage, and may name later options too. */
+    enum option_kind kind;
     bool is_list;          /* The option may be repeated with different values. */
     bool precedes_operand; /* If only one word follows, that word is an operand even if it begins with a dash. */
     /* The last row may continue the table with another. If that row has `help`, the text stands for the other table. */
     const struct option_row *more;
 };
 
+/* The build fails if the variable has another type. NOLINTNEXTLINE(bugprone-macro-parentheses) */
 #define OPTION_FIELD(variable, pointer)   .field = _Generic(&(variable), pointer : &(variable))
 #define OPTION_VALUE(of_kind, name, text) .kind = (of_kind), .value_name = (name), .accepts = (text)
 
@@ -101,7 +102,7 @@ enum option_result {
 void option_parser_add(struct option_parser *parser, const struct option_row *rows);
 /* Reads the next option, and stores nothing. words[0] is skipped. Set `optind` to 0 before the first call. */
 enum option_result option_read(struct option_parser *parser, int count, char **words);
-/* Stores a value in the row's variable. Returns false for a wrong value. */
+/* Stores a value in the row's variable. Returns false for a wrong value. A flag ignores `value`. */
 bool option_store(const struct option_row *row, const char *value);
 /* Explains OPTION_REFUSED. Never returns NULL. `command` begins the text, unless it is NULL. */
 char *option_refusal(const struct option_parser *parser, const char *command);

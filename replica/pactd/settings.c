@@ -41,17 +41,18 @@ struct setting {
     const char *name; /* A row without a name is only a line of the help. */
 
     /* One of the macros below sets these fields. */
-    enum setting_kind kind;
     const char *value_name; /* The value's name in the help. NULL for a flag. */
     const char *accepts;    /* It completes the error "not …". */
     uint64_t least, most;
-    size_t at; /* The offset of the field, in struct raw for a text, and otherwise in struct options. */
+    enum setting_kind kind;
+    unsigned at; /* The offset of the field, in struct raw for a text, and otherwise in struct options. */
 
     const char *help;
     bool is_list;   /* Each repeat on the command line adds a line to the value. */
     bool is_repair; /* Each repair appends such a setting to the file, so a later line replaces an earlier one. */
 };
 
+/* The build fails if the field has another type. NOLINTNEXTLINE(bugprone-macro-parentheses) */
 #define FIELD(type, field, pointer) .at = _Generic(&((type *)NULL)->field, pointer : offsetof(type, field))
 #define VALUE(of_kind, name, text)  .kind = (of_kind), .value_name = (name), .accepts = (text)
 #define RANGE(from, to)             .least = (from), .most = (to)
