@@ -182,6 +182,19 @@ static void a_kill_of_all_authors_drops_their_writes(void **unused)
     assert_null(machine->versions);
 }
 
+static void a_page_is_a_write_of_each_mapper_although_the_creator_only_reads(void **unused)
+{
+    (void)unused;
+    world_make_unborn(the_file);
+    open_fd(PARENT, READ | CREATE);
+    struct descriptor *carrier = open_fd(CHILD, READ | WRITE), *other = open_fd(STRANGER, READ | WRITE);
+    world_store(carrier, 0, "page");
+    world_close_by(other, STRANGER, false);
+    assert_int_equal(world.flight_count, 1);
+    world_answer(ERR_OK);
+    assert_committed("page");
+}
+
 static void a_bare_truncation_spares_appends_that_race_with_its_commit(void **unused)
 {
     (void)unused;
@@ -591,6 +604,7 @@ int main(void)
         CASE(that_moment_is_given_while_the_empty_file_is_on_its_way),
         CASE(a_killed_writer_leaves_the_old_version),
         CASE(a_kill_of_all_authors_drops_their_writes),
+        CASE(a_page_is_a_write_of_each_mapper_although_the_creator_only_reads),
         CASE(a_bare_truncation_spares_appends_that_race_with_its_commit),
         CASE(a_bare_truncation_removes_an_earlier_commit_that_arrives_late),
         CASE(a_lapsed_truncation_keeps_other_rewriters_waiting),

@@ -21,6 +21,15 @@ bool pending_is_doomed(const struct pending_version *version)
 
 /* --- mappings --- */
 
+/* A creator that only reads has a part in its new file too, so the length of the list is not this number. */
+static unsigned count_writable(const struct pending_version *buffer)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < buffer->writer_count; i++)
+        count += buffer->writers[i]->writes;
+    return count;
+}
+
 /* The kernel writes a dirty page through any descriptor that maps the file, and other processes see the page without a
  * request. So a page is one descriptor's work only if that is the one writer of a rewrite or of a new file. */
 void kill_share_page(struct pending_version *buffer)
@@ -30,7 +39,7 @@ void kill_share_page(struct pending_version *buffer)
     struct descriptor *descriptor;
     buffer->mapped = true;
     buffer->is_spared |= file->writers > 1 || (!pending_is_whole(buffer) && file->committed.state != FILE_UNBORN);
-    DL_FOREACH((joined < file->writers ? file->descriptors : NULL), descriptor)
+    DL_FOREACH((count_writable(buffer) < file->writers ? file->descriptors : NULL), descriptor)
     {
         if (descriptor_may_store(descriptor))
             pending_join(buffer, descriptor);
