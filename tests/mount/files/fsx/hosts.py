@@ -307,7 +307,10 @@ class Play:
             raise Failure('the rules allow ' + ' or '.join(sorted({brief(expected) for _, expected in successors})))
 
         if len({len(world.buffers) + sum(file.commits for file in world.files) for world in possible}) > 1:
-            calls.catch_up(*self.hosts)  # No call waits for the commit of the writes that precede a truncation.
+            # No call waits for the commit of the writes that precede a truncation, and neither does `sync DIR`. A further
+            # transaction of each host does, and this one commits no buffer.
+            for host in self.hosts:
+                os.utime(f'{host}/marks')
 
         def agrees():
             self.seen = calls.outcome(self.observe)
