@@ -73,6 +73,7 @@ struct cluster_options {
     uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
     uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
+    uint32_t stall_ms;       /* SLOW_STALLS stalls only the leader, each time for so long; 0: as the seed says */
     uint64_t duration_ms;
     /* Takes the place of mounts, clients and faults, and starts the replicas itself. It may found several ensembles, so
      * the checks of the one order are off. NULL: there is none. */

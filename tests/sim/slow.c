@@ -18,8 +18,10 @@ enum {
     ELECTION_SYNCS = 15,
     SNAPSHOT_SYNCS = 5,
     STALE_STEPS = 10,
-    LEAST_RATE = 2000,   /* These bytes a second carry the heartbeats and the small writes. */
-    ENOUGH_RATE = 50000, /* These bytes a second are well above what the programs write. */
+    TOLERATED_MS = LIMIT_DISK_WAIT_MS * 95 / 100, /* A replica's clock may run fast. */
+    RECOVERY_MS = 1000 + STEP_MS,                 /* A quick sync must follow a second without slow syncs. */
+    LEAST_RATE = 2000,                            /* These bytes a second carry the heartbeats and the small writes. */
+    ENOUGH_RATE = 50000,                          /* These bytes a second are well above what the programs write. */
 };
 
 struct scene {
@@ -30,6 +32,7 @@ struct scene {
     uint64_t committed[STALE_STEPS]; /* at the last steps */
     size_t steps;
     uint64_t bulk_bytes;
+    uint64_t leader_stall_ms;           /* the sum of the leader's stalls since its disk last recovered */
     bool has_settled;                   /* The ensemble has had the time to find its slow members. */
     unsigned thin_servers;              /* a bit for each server with slow links */
     uint64_t at_thin_us[ENDS_MAX];      /* when each mount last was the client of such a server */
@@ -369,17 +372,36 @@ static void stall_once(struct scene *scene, unsigned which, uint64_t stall_ms)
     play(scene, stall_ms);
 }
 
+/* Stalls that are less than a second apart add up, and a leader may resign when their sum reaches LIMIT_DISK_WAIT_MS.
+ * The rounds are that close, so the leader's disk gets time to recover before a stall that would exceed the limit. */
+static void pause_before_overload(struct scene *scene, unsigned which, uint64_t stall_ms)
+{
+    if (!(which >> find_leader(scene->cluster) & 1)) {
+        scene->leader_stall_ms = 0;
+        return;
+    }
+    if (scene->leader_stall_ms + stall_ms > TOLERATED_MS) {
+        play(scene, RECOVERY_MS);
+        scene->leader_stall_ms = 0;
+    }
+    scene->leader_stall_ms += stall_ms;
+}
+
 /* Single syncs stall without warning. ZooKeeper then keeps its leader and its sessions. Only if a majority stalls may a
  * library give up waiting for a reply. */
 static void play_stalls(struct scene *scene)
 {
     struct cluster *cluster = scene->cluster;
+    const uint64_t scripted_ms = cluster->options.stall_ms;
     scene->bound_ms = 0;
     for (int round = 0; round < 4; round++) {
         const struct cluster_counts before = cluster->outcome->counts, *now = &cluster->outcome->counts;
-        const unsigned which = (unsigned)pick_between(cluster, 1, (1u << cluster->server_count) - 1);
+        const unsigned which = scripted_ms ? 1u << find_leader(cluster)
+                                           : (unsigned)pick_between(cluster, 1, (1u << cluster->server_count) - 1);
+        const uint64_t stall_ms = scripted_ms ? scripted_ms : pick_between(cluster, 1000, 5000);
         const bool is_minority = (unsigned)__builtin_popcount(which) <= cluster->server_count / 2;
-        stall_once(scene, which, pick_between(cluster, 1000, 5000));
+        pause_before_overload(scene, which, stall_ms);
+        stall_once(scene, which, stall_ms);
         if (now->leaders != before.leaders)
             violated(cluster, "Stall", "a stall has caused an election");
         if (now->client_expiries != before.client_expiries || (is_minority && now->disconnects != before.disconnects))

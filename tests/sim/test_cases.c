@@ -22,23 +22,33 @@ enum { REPLICAS = 5, SEEDS = 3, LARGE_BYTES = LIMIT_DATA_BYTES - KIB };
 static const char members[] = "1 2 3 4 5";
 static bool traces;
 
-static struct outcome run_script(void (*script)(struct cluster *), uint64_t seed)
+static struct outcome run_seed(struct cluster_options options, uint64_t seed)
 {
     struct outcome outcome;
-    cluster_run(
-        &(struct cluster_options){
-            .seed = seed, .servers = REPLICAS, .slow = SLOW_MOUNT, .trace = traces, .script = script},
-        &outcome);
+    options.seed = seed;
+    options.servers = REPLICAS;
+    options.trace = traces;
+    cluster_run(&options, &outcome);
     return outcome;
+}
+
+static void expect_pass_with(struct cluster_options options)
+{
+    for (int seed = 1; seed <= SEEDS; seed++) {
+        const struct outcome outcome = run_seed(options, (uint64_t)seed);
+        if (outcome.failed)
+            fail_msg("seed %d, at %d ms: %s", seed, (int)(outcome.at_us / MS), outcome.text);
+    }
+}
+
+static struct cluster_options options_of(void (*script)(struct cluster *))
+{
+    return (struct cluster_options){.slow = SLOW_MOUNT, .script = script};
 }
 
 static void expect_pass(void (*script)(struct cluster *))
 {
-    for (int seed = 1; seed <= SEEDS; seed++) {
-        const struct outcome outcome = run_script(script, (uint64_t)seed);
-        if (outcome.failed)
-            fail_msg("seed %d, at %d ms: %s", seed, (int)(outcome.at_us / MS), outcome.text);
-    }
+    expect_pass_with(options_of(script));
 }
 
 static void start_ensemble(struct cluster *cluster)
@@ -229,7 +239,7 @@ static void only_an_open_file_may_be_sent_to_a_new_worker(void **unused)
 {
     (void)unused;
     expect_pass(send_open_file);
-    const struct outcome outcome = run_script(send_closed_file, 1);
+    const struct outcome outcome = run_seed(options_of(send_closed_file), 1);
     assert_string_equal(outcome.checker, "Cost");
 }
 
@@ -300,6 +310,28 @@ static void quick_syncs_do_not_hide_an_overloaded_disk(void **unused)
     expect_pass(overload_the_leaders_disk);
 }
 
+static void stall_the_leader_in_quick_succession(struct cluster *cluster)
+{
+    start_ensemble(cluster);
+    if (!cluster->outcome->failed)
+        expect_that(cluster, !leads_with_uneven_disk(cluster, 4000, 500), "the leader resigns");
+    expect_ensemble(cluster, members, NULL);
+}
+
+static void stalls_less_than_a_second_apart_add_up(void **unused)
+{
+    (void)unused;
+    expect_pass(stall_the_leader_in_quick_succession);
+}
+
+/* The scene has four stalls. Three of the shorter stalls are just within the limit, and so are two of the longer. */
+static void a_leader_keeps_its_clients_if_its_disk_recovers_in_time(void **unused)
+{
+    (void)unused;
+    expect_pass_with((struct cluster_options){.slow = SLOW_STALLS, .stall_ms = 3100});
+    expect_pass_with((struct cluster_options){.slow = SLOW_STALLS, .stall_ms = 4700});
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -310,6 +342,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(only_an_open_file_may_be_sent_to_a_new_worker),
         cmocka_unit_test(a_restarted_leader_outlasts_a_failed_read_of_its_log),
         cmocka_unit_test(quick_syncs_do_not_hide_an_overloaded_disk),
+        cmocka_unit_test(stalls_less_than_a_second_apart_add_up),
+        cmocka_unit_test(a_leader_keeps_its_clients_if_its_disk_recovers_in_time),
     };
     traces = argc > 2;
     if (argc > 1)
