@@ -19,6 +19,9 @@ sync "$B"
 cmp "$WORK/first" "$B/file" || fail "the file does not arrive"
 
 logged() { sed -n 's/^wchar: //p' "/proc/${REPLICA_PIDS[1]}/io"; }
+# Only a loaded file is sent in part. A reload may unload a file that the mount has merely written.
+exec {loaded}<"$A/file"
+cmp "$WORK/first" "$A/file" || fail "the file is not loaded"
 exec {reader}<"$B/file"
 dd bs=1000 count=1 status=none <&"$reader" >"$WORK/read"
 before=$(logged)
@@ -27,7 +30,7 @@ check "the replica logs a small part of the file" test $(($(logged) - before)) -
 sync "$B"
 check "another host gets the new content" cmp "$WORK/second" "$B/file"
 cat <&"$reader" >>"$WORK/read"
-exec {reader}<&-
+exec {reader}<&- {loaded}<&-
 check "a reader keeps the version that it has opened" cmp "$WORK/first" "$WORK/read"
 
 # Both commits are made on the same content, and wait together for the stopped replica.
