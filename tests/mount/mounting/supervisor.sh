@@ -207,6 +207,9 @@ for ((i = 0; i < 4; i++)); do
 done
 touch "$WORK/quiet"
 wait $noise
+# A worker that crashes while it raises an event takes long to end, and its successor inherits the waiting events.
+sync "$a"
+eventually grep -qx 'events_pending 0' "$a/.pact/session" || fail "the events do not end"
 # Usually the next is the last; but one that takes long to end counts as killed.
 supervisor_ended() { ! kill -0 "$(mount_pid "$a")" 2>/dev/null; }
 for ((i = 0; i < 20; i++)); do
