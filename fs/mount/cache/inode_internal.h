@@ -15,6 +15,7 @@ struct last_state {
     struct data *data; /* The inode owns this reference. */
     bool has_data;     /* `data` is the content, which may be empty */
     bool removed;      /* the inode is in the list of removed files whose content is kept */
+    int untold_loss;   /* Why a write to the removed file was lost, until an fsync reports that. Otherwise ERR_OK. */
     struct inode *prev, *next;
 };
 

@@ -254,3 +254,27 @@ void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int6
     }
     mutex_unlock(&inodes->lock);
 }
+
+void inodes_keep_loss(struct inodes *inodes, uint64_t id, int code)
+{
+    if (code == ERR_OK)
+        return;
+    mutex_lock(&inodes->lock);
+    struct inode *inode = find_with_state(inodes, id);
+    if (inode)
+        inode->last.untold_loss = code;
+    mutex_unlock(&inodes->lock);
+}
+
+int inodes_take_loss(struct inodes *inodes, uint64_t id)
+{
+    int code = ERR_OK;
+    mutex_lock(&inodes->lock);
+    struct inode *inode = find_with_state(inodes, id);
+    if (inode) {
+        code = inode->last.untold_loss;
+        inode->last.untold_loss = ERR_OK;
+    }
+    mutex_unlock(&inodes->lock);
+    return code;
+}

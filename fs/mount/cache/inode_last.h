@@ -47,5 +47,9 @@ int inodes_change_xattr(struct inodes *inodes, uint64_t id, const struct op_xatt
 /* Records a write. A user's write (`by_user`) clears the set-ID bits. `mtime_ns` points to a time that was set since
  * the write, or is NULL. */
 void inodes_written(struct inodes *inodes, uint64_t id, bool by_user, const int64_t *mtime_ns);
+/* These do for a file without a name what losses_keep and losses_take do. The error ends with the inode, because no
+ * fsync can reach the file afterwards. */
+void inodes_keep_loss(struct inodes *inodes, uint64_t id, int code);
+int inodes_take_loss(struct inodes *inodes, uint64_t id);
 
 #endif

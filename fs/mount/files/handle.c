@@ -54,8 +54,11 @@ static void destroy(struct handle *handle)
     struct mount *mount = handle->mount;
     if (handle->file) {
         struct written *written = files_lock(mount);
-        if (!file_has_no_name(written_file_facts(handle->file->written).state))
-            losses_keep(mount, handle->ino, written_take_untold(handle->descriptor));
+        const int loss = written_take_untold(handle->descriptor);
+        if (file_has_no_name(written_file_facts(handle->file->written).state))
+            inodes_keep_loss(mount->inodes, handle->file->id, loss);
+        else
+            losses_keep(mount, handle->ino, loss);
         written_free_descriptor(written, handle->descriptor);
         /* Nobody must open its empty content again. A control text is not in the table, and keeps its state. */
         if (handle->orphaned && handle_has_data(handle) && handle->file->handles == 1)

@@ -72,8 +72,18 @@ def lost_at_close():
 
 def new_file():
     assert calls.outcome(os.close, write_in_vain(f'{PATH}.new')) == 'EDQUOT'
-    assert sync(f'{PATH}.new') in ('EDQUOT', 'ENOENT')
+    assert (result := sync(f'{PATH}.new')) in ('EDQUOT', 'ENOENT'), result
     assert_logged(f'{NAME}.new', 400, os.getpid(), 'quota')
+
+
+def removed_file():
+    """sync(1) may open a lost new file just before the mount removes that file."""
+    writer = write_in_vain(f'{PATH}.new')
+    reader = os.open(f'{PATH}.new', os.O_RDONLY)
+    assert calls.outcome(os.close, writer) == 'EDQUOT'
+    assert comes_true(lambda: not os.path.exists(f'{PATH}.new'))
+    calls.catch_up(MOUNT)
+    assert [calls.outcome(os.fsync, reader) for _ in range(2)] == ['EDQUOT', None]
 
 
 def reported():

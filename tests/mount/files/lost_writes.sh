@@ -25,6 +25,7 @@ for mnt in "$a" "$team"; do
     check "${mnt##*/}: a loss at the close fails one fsync, through any name" play "$mnt" lost_at_close
     check "${mnt##*/}: the log names a new file that is lost" play "$mnt" new_file
 done
+check "the loss of a new file fails one fsync, although the file is gone by then" play "$a" removed_file
 check "a loss that a write or an fsync has reported is over" play "$a" reported
 check "a rewrite ends a loss, but an append or a change in place does not" play "$a" rewritten
 check "a change of names or attributes does not fail for another process's loss" play "$a" stranger

@@ -328,12 +328,20 @@ void commit_append(struct handle *handle, fuse_req_t req, struct bytes bytes)
     await_through(handle, call, COMMIT_TO_WRITE);
 }
 
+/* The mount removes a new file whose first commit is refused, and sync(1) may have opened that file just before. */
+static int take_closed_loss(const struct handle *handle)
+{
+    const int code = losses_take(handle->mount, handle->file->ino);
+    if (code != ERR_OK || !file_has_no_name(written_file_facts(handle->file->written).state))
+        return code;
+    return inodes_take_loss(handle->mount->inodes, handle->file->id);
+}
+
 /* Returns `code`, or else a loss in the file that no write or fsync has reported. The caller holds the lock of the
  * files. */
 static int result_of_fsync(const struct handle *handle, int code)
 {
-    const int open = written_report_by_fsync(handle->descriptor),
-              closed = losses_take(handle->mount, handle->file->ino);
+    const int open = written_report_by_fsync(handle->descriptor), closed = take_closed_loss(handle);
     return code != ERR_OK ? code : open != ERR_OK ? open : closed;
 }
 
