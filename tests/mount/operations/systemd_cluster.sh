@@ -153,7 +153,9 @@ check "a second leave is harmless" ssh b pactctl leave
 replace c a e
 check "the new members vote" eventually have_votes 1 4 5
 for h in 2 3; do check "nothing of pactfs runs on host $h" has_left $h; done
-check "the cluster lists only those hosts" test "$(ssh e pactctl hosts | awk 'NR > 1 { print $1 }' | sort | xargs)" = 'host1 host4 host5'
+# The mount that host 1 had before its power was cut has a line of its own until its session expires.
+lists_hosts() { [[ $(ssh e pactctl hosts | awk 'NR > 1 { print $1 }' | sort | xargs) == "$*" ]]; }
+check "the cluster lists only those hosts" eventually lists_hosts host1 host4 host5
 check "host 3 has kept its data" on 3 sh -c 'test -s /var/lib/pactfs/former-*/meta'
 writer_goes_on "with the new members"
 on 4 systemctl stop writer
