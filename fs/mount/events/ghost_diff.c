@@ -9,85 +9,22 @@
  * Invariants
  * 1. Every record describes a change: one that is created and deleted, or moved back and not changed, is dropped.
  * 2. A record that is deleted or moved is `leaving`: found by the slot it leaves, and by that slot's directory.
- * 3. A record has an item in the agenda of each directory whose watchers get its next change.
- * 4. A record is announced after those it depends on: its target directories, if they are created or moved; the record
- *    that leaves its new slot; and, for a directory's deletion, the records that leave the directory. The record's
- *    directory waits for an older dependency. A younger one is pushed on a stack above the record. If it is on the
- * stack already, it closes a cycle, and one record of the cycle yields. */
-#include "fs/mount/events/ghost_diff.h"
+ * 3. A record has an item in the agenda of each directory whose watchers get its next change. */
+#include "fs/mount/events/ghost_diff_internal.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <uthash.h>
 #include <utlist.h>
 
-#include "proto/base/limits.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-
-struct slot {
-    uint64_t parent;
-    char name[]; /* NUL-terminated */
-};
-
-enum need { NEED_PARENT, NEED_SLOT, NEED_CHILD };
 
 /* Identifies one name of a znode. */
 struct who {
     uint64_t id; /* of the name; of a directory that is the znode's */
     uint64_t znode;
     enum node_kind kind;
-};
-
-/* What has happened to a znode apart from its names. */
-struct content {
-    bool data, attr;
-    bool closed;   /* A writer has closed the file since it was created or written. */
-    bool reopened; /* The file was written again after that close. */
-};
-
-struct record {
-    uint64_t id, znode; /* as in struct who */
-    enum node_kind kind;
-    struct slot *at, *to; /* owned; the same pointer if the znode stays */
-    bool touch;
-    bool linked, returns; /* as in struct ghost_change */
-    bool renamed;         /* The znode is new, and has come to `to` by a rename. */
-    bool yields;          /* others need not wait for it to leave: that would close a circle */
-    uint64_t was;         /* the directory in which its place was taken meanwhile; 0: none */
-
-    /* `item` stands for the change of place, and then for `content`. `source_item` is its twin in the directory that a
-     * move leaves. `later_item` stands for what has followed other changes in the directory, and moves on with each
-     * further change. `item` keeps its place meanwhile, so that a busy file gets events too. */
-    struct agenda_item *item, *source_item, *later_item;
-    struct content content, later_content;
-
-    bool on_stack;
-    enum need need;       /* why it is on the stack, above `below` */
-    struct record *below; /* NULL: the bottom */
-
-    struct record *prev_leaving, *next_leaving; /* those that leave the same directory */
-    UT_hash_handle by_id, by_slot, by_target;
-};
-
-struct left {
-    uint64_t directory;
-    struct record *records; /* those that leave it */
-    UT_hash_handle hh;
-};
-
-struct ghost_diff {
-    ghost_parent_of parent_of;
-    void *arg;
-    struct record *ids, *slots, *targets, *stack;
-    struct agenda *agenda;
-    struct agenda_item *turn; /* While there is a stack, this is the item whose turn has begun the stack. */
-    struct agenda_age now;    /* of the change that is being noted */
-    uint64_t newest_zxid;
-    bool has_lost_directory; /* The kernel may keep such a directory in a place that no record has. */
-    struct left *left;
-    struct slot *spent[2]; /* names given out by ghost_diff_next */
 };
 
 struct ghost_diff *ghost_diff_new(ghost_parent_of parent_of, void *arg)
@@ -115,11 +52,6 @@ static struct slot *slot_new(uint64_t parent, const char *name)
     return slot;
 }
 
-static unsigned slot_size(const struct slot *slot)
-{
-    return (unsigned)(sizeof *slot + strlen(slot->name));
-}
-
 static bool slot_same(const struct slot *a, const struct slot *b)
 {
     return a->parent == b->parent && strcmp(a->name, b->name) == 0;
@@ -132,28 +64,9 @@ static uint64_t hard_link(const struct record *record)
     return record->id == record->znode ? 0 : record->id;
 }
 
-static struct record *record_find(struct ghost_diff *diff, uint64_t id)
-{
-    struct record *record;
-    HASH_FIND(by_id, diff->ids, &id, sizeof id, record);
-    return record;
-}
-
 static bool leaving(const struct record *record)
 {
     return record->at && record->to != record->at;
-}
-
-static bool arriving(const struct record *record)
-{
-    return record->to && record->to != record->at;
-}
-
-static struct left *left_of(struct ghost_diff *diff, uint64_t directory)
-{
-    struct left *left;
-    HASH_FIND(hh, diff->left, &directory, sizeof directory, left);
-    return left;
 }
 
 static void index_leaving(struct ghost_diff *diff, struct record *record)
@@ -197,12 +110,6 @@ static void set_places(struct ghost_diff *diff, struct record *record, struct sl
         free(old_at);
     if (old_to != old_at && old_to != at && old_to != to)
         free(old_to);
-}
-
-static void clear_stack(struct ghost_diff *diff)
-{
-    for (; diff->stack; diff->stack = diff->stack->below)
-        diff->stack->on_stack = false;
 }
 
 static struct who who_of(const struct ghost_change *change)
@@ -491,155 +398,6 @@ size_t ghost_diff_overtake(struct ghost_diff *diff, const struct ghost_change *c
     return 0;
 }
 
-/* --- order --- */
-
-/* Returns a record that leaves the directory, preferably one that is not on the stack, or NULL. */
-static struct record *child_leaving(struct ghost_diff *diff, const struct record *record)
-{
-    struct left *left = left_of(diff, record->id);
-    struct record *found = NULL, *child;
-    DL_FOREACH2(left ? left->records : NULL, child, next_leaving)
-    {
-        if (child->yields)
-            continue;
-        found = child;
-        if (!child->on_stack)
-            break;
-    }
-    return found;
-}
-
-/* Returns another record that leaves the slot that this one goes to, or NULL. */
-static struct record *holder(struct ghost_diff *diff, const struct record *record)
-{
-    struct record *other = NULL;
-    if (arriving(record))
-        HASH_FIND(by_slot, diff->slots, record->to, slot_size(record->to), other);
-    return other == record ? NULL : other;
-}
-
-/* Returns whether one rename can announce the arrival of `record`, and the deletion of its slot's holder. The kernel
- * ignores a rename between two names of one file. */
-static bool replaces(const struct record *record, const struct record *old)
-{
-    return !old->to && !record->was && record->kind != KIND_DIRECTORY && old->kind != KIND_DIRECTORY &&
-           record->znode != old->znode;
-}
-
-/* Returns the record that replaces this one, or NULL. */
-static struct record *successor(struct ghost_diff *diff, const struct record *record)
-{
-    struct record *other = NULL;
-    if (!record->to)
-        HASH_FIND(by_target, diff->targets, record->at, slot_size(record->at), other);
-    return other && replaces(other, record) ? other : NULL;
-}
-
-/* Returns whether the kernel may believe that a directory's target lies below that directory. *older gets a record on
- * that way whose change precedes this turn. Moves through this mount can make the kernel's belief circular. */
-static bool may_enclose_target(struct ghost_diff *diff, const struct record *record, struct record **older)
-{
-    uint64_t id = record->to->parent;
-    for (unsigned depth = 0; id && id != record->id && depth < LIMIT_DEPTH; depth++) {
-        struct record *up = record_find(diff, id);
-        if (up && arriving(up) && agenda_is_older(up->item, diff->turn))
-            *older = up;
-        if (up && !up->at)
-            return true;
-        id = up ? up->at->parent : diff->parent_of(diff->arg, id);
-    }
-    return id != 0 || diff->has_lost_directory;
-}
-
-/* Returns the record of the target directory, or of an ancestor, that is not in its place yet. The target must exist,
- * and must not lie below the directory that moves into it. */
-static struct record *above(struct ghost_diff *diff, const struct record *record)
-{
-    struct record *older = NULL;
-    const bool moves_directory = record->kind == KIND_DIRECTORY && (record->at || record->was || record->returns);
-    const bool needs_ancestors = moves_directory && may_enclose_target(diff, record, &older);
-    if (older)
-        return older;
-    for (uint64_t id = record->to->parent; id;) {
-        struct record *up = record_find(diff, id);
-        if (up && arriving(up) && (needs_ancestors || !up->at))
-            return up;
-        if (!needs_ancestors)
-            return NULL;
-        id = up && up->to ? up->to->parent : diff->parent_of(diff->arg, id);
-    }
-    return NULL;
-}
-
-/* Returns the record that must be announced before this one, or NULL. */
-static struct record *needed(struct ghost_diff *diff, const struct record *record, enum need *why)
-{
-    struct record *other;
-    if (record->to == record->at)
-        return NULL;
-    *why = NEED_CHILD;
-    if (!record->to)
-        return record->kind == KIND_DIRECTORY ? child_leaving(diff, record) : NULL;
-    *why = NEED_PARENT;
-    other = above(diff, record);
-    if (other)
-        return other;
-    *why = NEED_SLOT;
-    other = holder(diff, record);
-    return other && !other->yields && !replaces(record, other) ? other : NULL;
-}
-
-/* Searches the cycle, from the top of the stack down to `closing`, for a record that must leave its place before
- * another can go on. With `lives` it skips deleted records. Returns NULL if there is none. */
-static struct record *find_awaited(const struct ghost_diff *diff, struct record *closing, enum need why, bool lives)
-{
-    if (why != NEED_PARENT && (closing->to || !lives))
-        return closing;
-    for (struct record *other = diff->stack; other != closing; other = other->below)
-        if (other->need != NEED_PARENT && (other->to || !lives))
-            return other;
-    return NULL;
-}
-
-/* Breaks the cycle in which the top of the stack and `closing` wait for each other. One awaited record yields: if its
- * place is taken before it leaves, it is announced as a creation. A record that is not deleted is preferred, because
- * nothing would remain of a deleted one. One always exists, since a deleted directory depends only on what is below it,
- * unless moves through this mount made the kernel believe directories to be inside each other. */
-static void break_circle(struct ghost_diff *diff, struct record *closing, enum need why)
-{
-    struct record *chosen = find_awaited(diff, closing, why, true);
-    if (!chosen)
-        chosen = find_awaited(diff, closing, why, false);
-    assert(chosen && chosen->at);
-    chosen->yields = true;
-    clear_stack(diff);
-}
-
-static void record_queue(struct ghost_diff *diff, struct record *record, enum need why)
-{
-    record->on_stack = true;
-    record->need = why;
-    record->below = diff->stack;
-    diff->stack = record;
-}
-
-/* Puts the item's record on the empty stack, unless the record must wait. A deletion waits behind the file that takes
- * the name, and a move waits until it is first in both directories. */
-static void begin_turn(struct ghost_diff *diff, struct agenda_item *item)
-{
-    struct record *record = agenda_owner(item), *other = successor(diff, record);
-    struct agenda_item *twin = item == record->source_item ? record->item : record->source_item;
-    if (other) {
-        agenda_remove(diff->agenda, &record->item);
-        record->item = agenda_add_behind(other->item, record);
-    } else if (twin && !agenda_is_first(twin)) {
-        agenda_wait(item, twin);
-    } else {
-        diff->turn = item;
-        record_queue(diff, record, NEED_SLOT);
-    }
-}
-
 /* --- giving out --- */
 
 static enum ghost_kind kind_of(const struct record *record, const struct record *replaced)
@@ -686,7 +444,7 @@ static void subtract(struct ghost_diff *diff, struct record *record, enum ghost_
 static void take_places(struct ghost_diff *diff, const struct record *record)
 {
     struct left *left = record->to ? NULL : left_of(diff, record->id);
-    struct record *other = holder(diff, record), *next;
+    struct record *other = ghost_order_holder(diff, record), *next;
     if (other)
         lose_place(diff, other);
     if (left)
@@ -698,8 +456,10 @@ static void take_places(struct ghost_diff *diff, const struct record *record)
 
 static void give(struct ghost_diff *diff, struct record *record, struct ghost_change *change)
 {
+    assert(record->at || record->to);
     const struct slot *from = record->at ? record->at : record->to, *to = record->to ? record->to : record->at;
-    const struct record *old = holder(diff, record), *replaced = old && replaces(record, old) ? old : NULL;
+    const struct record *old = ghost_order_holder(diff, record),
+                        *replaced = old && ghost_order_replaces(record, old) ? old : NULL;
     diff->spent[0] = slot_new(from->parent, from->name);
     diff->spent[1] = slot_new(to->parent, to->name);
     *change = (struct ghost_change){.kind = kind_of(record, replaced),
@@ -734,42 +494,13 @@ static void give(struct ghost_diff *diff, struct record *record, struct ghost_ch
     subtract(diff, record, change->kind);
 }
 
-/* Gives the top of the stack out. The entries of one removed directory must not take the turns of all directories. */
-static void give_top(struct ghost_diff *diff, struct ghost_change *change)
-{
-    struct record *top = diff->stack;
-    diff->stack = top->below;
-    top->on_stack = false;
-    if (top->need == NEED_CHILD)
-        clear_stack(diff);
-    give(diff, top, change);
-}
-
 bool ghost_diff_next(struct ghost_diff *diff, agenda_room room, void *arg, struct ghost_change *change)
 {
     release_spent(diff);
-    for (;;) {
-        while (!diff->stack) {
-            struct agenda_item *item = agenda_next(diff->agenda, room, arg);
-            if (!item)
-                return false;
-            begin_turn(diff, item);
-        }
-        enum need why = NEED_SLOT;
-        struct record *other = needed(diff, diff->stack, &why);
-        if (!other) {
-            give_top(diff, change);
-            return true;
-        }
-        if (other->on_stack) {
-            break_circle(diff, other, why);
-        } else if (agenda_is_older(other->item, diff->turn)) {
-            agenda_wait(diff->turn, other->item);
-            clear_stack(diff);
-        } else {
-            record_queue(diff, other, why);
-        }
-    }
+    struct record *record = ghost_order_next(diff, room, arg);
+    if (record)
+        give(diff, record, change);
+    return record != NULL;
 }
 
 void ghost_diff_note_room(struct ghost_diff *diff, uint64_t directory)
