@@ -285,6 +285,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
                                                     .trace = options->trace,
                                                     .script = options->script,
                                                     .stall_ms = options->stall_ms,
+                                                    .holder_is_cut_off = options->holder_is_cut_off,
                                                     .snapshot_every = (uint32_t)pick_between(cluster, 300, 2000)};
         cluster->large_files = cluster->has_drafts = false;
         cluster->timing = (struct zab_timing){0};
