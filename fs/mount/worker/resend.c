@@ -14,6 +14,7 @@
 #include "fs/mount/cache/inode_nodeid.h"
 #include "fs/mount/files/handle.h"
 #include "fs/mount/files/route.h"
+#include "fs/mount/ops/common/retry.h"
 #include "fs/mount/past/past.h"
 #include "fs/mount/processes/process.h"
 #include "fs/mount/worker/early_status.h"
@@ -165,6 +166,7 @@ void resume_calls(struct mount *mount)
     mount->resumed = mem_new(sizeof *mount->resumed);
     take_requests(mount->resumed, &mount->handover->client);
     take_ghosts(mount->resumed, mount->handover);
+    retries_take_over(mount);
 }
 
 /* Replays INIT, which libfuse needs to set up its session. The kernel already has its answer (start.c, send_reply). */

@@ -19,7 +19,8 @@ enum retry {
     RETRY_CURRENT,  /* the path led to the znode during this call, or the thread came by a descriptor */
 };
 
-/* Ends the expectation. Call it once, when a handler begins. `id` is the znode that the path has led to, or 0. */
+/* Ends the expectation. Call it once, when a handler begins. `id` is the znode that the path has led to, or 0.
+ * If the worker is killed before it has answered, the next worker gets the same result for the resent request. */
 enum retry retry_take(fuse_req_t req, uint64_t id);
 /* Returns the same, but the expectation goes on. A lookup uses this, because the rest of its call is still to come. */
 enum retry retry_peek(fuse_req_t req, uint64_t id);
@@ -35,6 +36,9 @@ void retry_expect_thread(struct mount *mount, pid_t tid);
 bool retry_must_sync(fuse_req_t req);
 /* Records that such a lookup has found the znode, which is counted already. */
 void retry_found(fuse_req_t req, uint64_t id);
+
+/* Call this in a worker that follows another worker, before any handler runs. */
+void retries_take_over(struct mount *mount);
 
 /* No call can be repeated during the pause of a reload, so the time of each expectation begins again at the import. */
 void retries_export(struct mount *mount, struct checkpoint *checkpoint);
