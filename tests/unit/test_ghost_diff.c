@@ -10,18 +10,17 @@
 
 #include "fs/mount/events/ghost_diff.h"
 
-enum { ROOT = 1, OTHER = 2, FIRST_ID = 100 };
+enum { ROOT = 1, OTHER = 2, OUTER = 3, INNER = 4, FIRST_ID = 100 };
 
-static uint64_t parent_is_unknown(void *arg, uint64_t id)
+static uint64_t parent_of(void *arg, uint64_t id)
 {
     (void)arg;
-    (void)id;
-    return 0;
+    return id == INNER ? OUTER : 0;
 }
 
 static int make_diff(void **state)
 {
-    *state = ghost_diff_new(parent_is_unknown, NULL);
+    *state = ghost_diff_new(parent_of, NULL);
     return 0;
 }
 
@@ -51,12 +50,18 @@ static void note_at(struct ghost_diff *diff, uint64_t zxid, enum ghost_kind kind
     ghost_diff_note_dated(diff, &change);
 }
 
-static void note_move(struct ghost_diff *diff, uint64_t id, const char *name, uint64_t to_parent, const char *to_name)
+static void note_move_from(struct ghost_diff *diff, uint64_t id, uint64_t parent, const char *name, uint64_t to_parent,
+                           const char *to_name)
 {
-    struct ghost_change change = change_of(GHOST_RENAME, id, ROOT, name);
+    struct ghost_change change = change_of(GHOST_RENAME, id, parent, name);
     change.to_parent = to_parent;
     change.to_name = to_name;
     ghost_diff_note(diff, &change);
+}
+
+static void note_move(struct ghost_diff *diff, uint64_t id, const char *name, uint64_t to_parent, const char *to_name)
+{
+    note_move_from(diff, id, ROOT, name, to_parent, to_name);
 }
 
 static bool is_not_stuck(void *stuck, uint64_t directory)
@@ -120,6 +125,36 @@ static void test_move_keeps_the_order_of_both_directories(void **state)
     expect_changes(*state, OTHER, "");
     ghost_diff_note_room(*state, OTHER);
     expect_changes(*state, FIRST_ID, "=before a>b =after");
+}
+
+/* The kernel refuses to move a directory below itself, so the former child must have left. */
+static void test_directory_enters_its_former_child(void **state)
+{
+    note_move_from(*state, 11, 10, "Child", OTHER, "Free");
+    note_move(*state, 10, "Parent", 11, "Below");
+    note_move_from(*state, 11, OTHER, "Free", OTHER, "Top");
+    expect_changes(*state, 0, "Child>Top Parent>Below");
+}
+
+static void test_directory_waits_for_an_earlier_move_above_its_target(void **state)
+{
+    note_move_from(*state, OUTER, OTHER, "Outer", OTHER, "Renamed");
+    note_move(*state, 10, "A", INNER, "B");
+    expect_changes(*state, OTHER, "");
+    ghost_diff_note_room(*state, OTHER);
+    expect_changes(*state, 0, "Outer>Renamed A>B");
+}
+
+/* This mount takes the old name of Inner. The kernel may still keep Inner below Parent, and no record says so. */
+static void test_directory_enters_a_child_that_has_lost_its_name(void **state)
+{
+    const struct ghost_change local = change_of(GHOST_CREATE, 12, 10, "Inner");
+    struct ghost_change late[2];
+    note_move_from(*state, INNER, 10, "Inner", OUTER, "Inner");
+    assert_int_equal(ghost_diff_overtake(*state, &local, late), 0);
+    note_move(*state, 10, "Parent", INNER, "Below");
+    note_move_from(*state, OUTER, OTHER, "Outer", OTHER, "Renamed");
+    expect_changes(*state, 0, "Outer>Renamed +Inner Parent>Below");
 }
 
 static void test_replacement_is_a_rename(void **state)
@@ -214,6 +249,9 @@ int main(void)
         DIFF_TEST(test_name_counts_with_its_last_change),
         DIFF_TEST(test_entries_do_not_hurry_their_directory),
         DIFF_TEST(test_move_keeps_the_order_of_both_directories),
+        DIFF_TEST(test_directory_enters_its_former_child),
+        DIFF_TEST(test_directory_waits_for_an_earlier_move_above_its_target),
+        DIFF_TEST(test_directory_enters_a_child_that_has_lost_its_name),
         DIFF_TEST(test_replacement_is_a_rename),
         DIFF_TEST(test_what_cannot_replace),
         DIFF_TEST(test_write_outlasts_its_name),
