@@ -85,7 +85,7 @@ behind() { # until release, the ghosts of $B/dir wait
 
 behind
 mkdir "$A/dir/new" "$A/dir/deep" "$A/dir/deep/er"
-eventually level
+await_level
 put_tmpfs "$B/dir/new"
 put_tmpfs "$B/dir/deep/er"
 release
@@ -100,7 +100,7 @@ rmdir "$A/dir/new"
 mv "$A/dir/deep/er" "$A/dir/new"
 rmdir "$A/dir/deep"
 mkdir "$A/dir/deep"
-eventually level
+await_level
 put_tmpfs "$B/dir/new"
 put_tmpfs "$B/dir/deep"
 release

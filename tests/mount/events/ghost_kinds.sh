@@ -289,7 +289,7 @@ echo y >"$A/a/file"
 eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
 rmdir "$A/a/name"
 mkdir "$A/a/name"
-eventually level
+await_level
 watch "$B/a" "$B/a/name"
 seen=0
 release
@@ -306,7 +306,7 @@ end_watch
 # Late ghosts, of what somebody here has seen already as it is now.
 mkdir "$A"/{from,to} "$A/from/dir"
 for file in file name; do echo x >"$A/from/$file"; done
-eventually level
+await_level
 ls -R "$B"/{from,to} >/dev/null
 announced
 watch "$B"/{from,to} "$B"/from/{dir,name}
@@ -317,7 +317,7 @@ eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the list
 rm "$A/from/name"
 mkdir "$A/from/name"
 mv "$A/from/dir" "$A/to/dir"
-eventually level
+await_level
 stat "$B/from/name" "$B/to/dir" >/dev/null || fail "they are not there"
 release
 told "a file that has become a directory, a directory that has moved: both seen before they are told" "
@@ -336,7 +336,7 @@ end_watch
 
 # Late ghosts, of what has moved to a directory that nobody here has looked at and that is gone when they come.
 mkdir "$A"/from/{moves,ends} "$A/unseen"
-eventually level
+await_level
 ls -R "$B/from" >/dev/null
 announced
 watch "$B"/{from,to} "$B"/from/{moves,ends}
@@ -348,7 +348,7 @@ mkdir "$A/unseen/gone"
 mv "$A"/from/{moves,ends} "$A/unseen/gone"
 mv "$A/unseen/gone/moves" "$A/to"
 rm -r "$A/unseen/gone"
-eventually level
+await_level
 release
 told "through a directory that is gone, and with it" "
     0 OPEN file
@@ -373,7 +373,7 @@ hold open "$B/from/file"
 echo x >"$A/from/file"
 eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
 cp /bin/sleep "$A/from/program"
-eventually level
+await_level
 "$B/from/program" 1000 &
 program=$!
 eventually waits_in $program nanosleep || fail "the new program does not run"

@@ -23,7 +23,7 @@ survives() { # COMMAND...: takes the name "other" away
     echo x >"$A/gate"
     eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
     "$@"
-    eventually level
+    await_level
     freeze "$PACTD_PID"
     chmod 644 "$B/file" &
     chmod=$!

@@ -36,7 +36,7 @@ followed() {
 
 all_announced() { # as announced, for as long as it goes on
     local pending before=''
-    eventually level || fail "the second mount lags behind"
+    await_level || fail "the second mount lags behind"
     while pending=$(counter "$B" pending) && ((pending > 0)); do
         [[ $pending != "$before" ]] || fail "still $pending changes to announce"
         before=$pending

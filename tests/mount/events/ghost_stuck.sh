@@ -40,7 +40,7 @@ ls "$B"/* >/dev/null
 watch "$B"/{0,1,2,3,4,5,6,7}
 hold directory "$B/0"
 mkdir "$A/0/stuck"
-eventually level
+await_level
 change mkdir 500 "$A"/{1,2,3}
 eventually reported '2 CREATE,ISDIR 0 d499' || fail "no events beside a stuck directory"
 eventually reported '3 CREATE,ISDIR 0 d499' || fail "no events beside a stuck directory"
@@ -101,7 +101,7 @@ hold open "$B/0/f"
 echo first >"$A/0/f"
 eventually grep -q held "$WORK/hold.1" || fail "the ghost does not meet the listener"
 mkdir "$A/0/remote"
-eventually level
+await_level
 freeze "$PACTD_PID"
 mkdir "$B/0/local" 2>"$WORK/local.log" &
 local_mkdir=$!
