@@ -10,6 +10,7 @@
 #include "fs/mount/base/writeback.h"
 #include "fs/mount/buffer/carry.h"
 #include "fs/mount/cache/inode_last.h"
+#include "fs/mount/files/database.h"
 #include "fs/mount/files/losses.h"
 #include "fs/mount/files/mappings.h"
 #include "fs/mount/processes/inquiry.h"
@@ -228,7 +229,7 @@ static void set_committed(struct files *files, struct file *file, struct committ
         unnamed_room_count(&files->unnamed, file, was_unnamed ? 0 : data_size(written_file_facts(file->written).data));
 }
 
-static void note_directory(struct file *file, const struct state *state)
+static void record_name_and_directory(struct file *file, const struct state *state)
 {
     const struct node *node = state_node(state, file->id);
     struct node_stat stat;
@@ -236,6 +237,8 @@ static void note_directory(struct file *file, const struct state *state)
         return;
     node_stat(node, &stat);
     file->directory = stat.parent;
+    file->database = database_hash(node_name(node));
+    file->has_links = stat.names > 1;
 }
 
 /* The tree knows the time of its last entry only. For an earlier commit, the file's ctime has to do. */
@@ -303,7 +306,7 @@ struct file *files_open(struct mount *mount, fuse_ino_t ino, uint64_t id, struct
     }
     file->handles++;
     if (!is_text)
-        note_directory(file, state);
+        record_name_and_directory(file, state);
     set_committed(mount->files, file, is_text ? given : dated_file(mount->files, state, id, given));
     files_unlock(mount);
     client_unlock(mount->client);
@@ -318,7 +321,7 @@ static void follow_file(struct mount *mount, const struct state *state, struct f
         return;
     struct committed now = dated_file(mount->files, state, file->id, missing);
     now.put = put;
-    note_directory(file, state);
+    record_name_and_directory(file, state);
     set_committed(mount->files, file, now);
 }
 

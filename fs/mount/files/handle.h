@@ -48,6 +48,7 @@ struct handle {
      * and times. 0 if there is none, or if a mapped page was written since. */
     pid_t voider;
     uint64_t append_offset; /* If the last write was an append, the size that the kernel knew then. Otherwise 0. */
+    pid_t write_thread;     /* The thread of the last write, even if that was refused. 0 if it is not known. */
 };
 
 struct handles;

@@ -75,6 +75,11 @@ void mappings_note_open(struct handle *handle)
 
 /* --- losses --- */
 
+static bool may_be_same_database(const struct file *mapped, const struct file *file)
+{
+    return mapped->directory == file->directory && (mapped->database == file->database || file->has_links);
+}
+
 static bool shares_user(const struct file *mapped, const struct file *file)
 {
     for (const struct handle *handle = NULL; (handle = handle_next(file, handle));)
@@ -128,7 +133,7 @@ void mappings_note_loss(struct mount *mount, const struct file *file)
     const struct file *mapped;
     DL_FOREACH2(*files_mapped(mount), mapped, mapped_next)
     {
-        if (mapped->directory == file->directory && has_working_holder(mapped) && shares_user(mapped, file))
+        if (may_be_same_database(mapped, file) && has_working_holder(mapped) && shares_user(mapped, file))
             stop_users(mount, mapped);
     }
 }

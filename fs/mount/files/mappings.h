@@ -2,12 +2,14 @@
  *
  * The kernel takes a page for clean once it has written the page. If that write is lost, the mapping falls back to
  * older bytes at a moment that no call reports. A database that keeps its index there would overwrite its own commits.
- * It would do the same if the index pointed to lost bytes of a neighbouring file, such as its log.
+ * It would do the same if the index pointed to lost bytes of another of its files, such as its log.
  *
- * A *user* is a process that has opened the mapped file for writing. After a loss in that file, or in a file that a
- * user writes in the same directory, the users' writable descriptors in that directory are *stopped*: their reads,
- * writes and locks fail. Stopping the mapped file alone is not enough, because SQLite's last connection removes the log
- * without a lock on the index.
+ * A *user* is a process that has opened the mapped file for writing. After a loss in that file, or in a file of the
+ * same database (database.h) that a user writes, the users' writable descriptors in that directory are *stopped*: their
+ * reads, writes and locks fail. A loss in any other file stops nobody, because a stop damages a store that has no log.
+ *
+ * The stop covers the directory, because names do not tell all files that depend on an index. Stopping the mapped file
+ * alone is not enough either, because SQLite's last connection removes the log without a lock on the index.
  *
  * The locks stay, because nothing keeps their holders from storing. Until the last of those locks is gone, new
  * descriptors of the file and of its users are stopped too. The next user then finds itself alone, and rebuilds the

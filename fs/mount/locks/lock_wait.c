@@ -5,7 +5,7 @@
 
 #include "fs/mount/files/stale_opens.h"
 #include "fs/mount/locks/lock_internal.h"
-#include "fs/mount/locks/sqlite_wal.h"
+#include "fs/mount/locks/shared_index.h"
 #include "fs/mount/processes/process.h"
 #include "proto/base/memory.h"
 
@@ -162,7 +162,10 @@ static int find_refusal(const struct wait *wait, int code)
         return ERR_OK;
     if (stale_opens_judge(wait->held_lock->handle) && wait->op.exclusive)
         return ERR_SESSION_EXPIRED;
-    return code == ERR_OK && sqlite_wal_is_used_elsewhere(wait->locks->mount, &wait->op, &user) ? ERR_LOCKED : ERR_OK;
+    if (code != ERR_OK)
+        return ERR_OK;
+    lmdb_warn_if_used_elsewhere(wait->locks->mount, &wait->op);
+    return sqlite_wal_is_used_elsewhere(wait->locks->mount, &wait->op, &user) ? ERR_LOCKED : ERR_OK;
 }
 
 /* Withdraws a wait as if its caller had left, so that a granted lock is given back. Returns the request to answer, or

@@ -145,6 +145,7 @@ void edit_request_run(fuse_req_t req, struct edit_request *request)
     }
     if (request->edit.data.len && !request->fi.writepage) {
         handle->append_offset = request->edit.kind == EDIT_APPEND ? request->edit.offset : 0;
+        handle->write_thread = fuse_req_ctx(req)->pid;
         handle_mark(handle, HANDOVER_WRITE_REFUSED, false);
     }
     const enum pause_span span = span_of_edit(handle->mount, request);

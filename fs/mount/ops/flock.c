@@ -7,7 +7,7 @@
 #include "fs/mount/locks/line.h"
 #include "fs/mount/locks/lock.h"
 #include "fs/mount/locks/lock_unnamed.h"
-#include "fs/mount/locks/sqlite_wal.h"
+#include "fs/mount/locks/shared_index.h"
 #include "fs/mount/ops/commit/announce.h"
 #include "fs/mount/ops/commit/closing.h"
 #include "fs/mount/ops/commit/commit.h"

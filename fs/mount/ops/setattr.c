@@ -337,14 +337,16 @@ static void make_resize(fuse_req_t req, struct handle *handle, const struct edit
 }
 
 /* If an asynchronous write beyond the end fails, the kernel cuts the file to the size that it knows. No program has
- * asked for that, and it would remove what other hosts have appended. Of a hidden caller, the mount ignores only a
- * truncation that changes nothing as far as that caller knows. */
+ * asked for that, and it would remove what other hosts have appended. The cut comes from the thread of the write. A
+ * truncation that a program asks of io_uring has one of the kernel's threads instead. Of a hidden caller, the mount
+ * ignores only a truncation that changes nothing as far as that caller knows. */
 static bool is_kernels_cut(fuse_req_t req, uint64_t fh, uint64_t size)
 {
     struct handle *handle = handle_lock(mount_of(req), fh);
     if (!handle)
         return false;
-    bool is_cut = handle_is_marked(handle, HANDOVER_WRITE_REFUSED);
+    const bool is_other_thread = handle->write_thread && handle->write_thread != fuse_req_ctx(req)->pid;
+    bool is_cut = handle_is_marked(handle, HANDOVER_WRITE_REFUSED) && !is_other_thread;
     if (is_cut) {
         const enum answer is_asynchronous = inquire_asynchronous(fuse_req_ctx(req)->pid);
         handle_mark(handle, HANDOVER_WRITE_REFUSED, false);

@@ -1,6 +1,7 @@
 #!/bin/bash
-# SQLite, LevelDB and LMDB bear the kill of a writer, of a reader and of the mount's worker, and a reload. This test runs a sample of
-# the table in fsx/kill_table.py, and kill_table_all.sh runs all of it. CASES=REGEX chooses cells, and ROUNDS=N sets their length.
+# SQLite, LevelDB, LMDB and gdbm bear the kill of a writer, of a reader and of the mount's worker, a reload, and a failed export beside
+# them. This test runs a sample of the table in fsx/kill_table.py, and kill_table_all.sh runs all of it. CASES=REGEX chooses cells, and
+# ROUNDS=N sets their length.
 # This test runs without the mode of reloads, because it kills and reloads the workers itself.
 # Label: delays
 # shellcheck source=tests/mount/support/lib.sh
@@ -8,7 +9,7 @@
 # shellcheck source=tests/mount/files/fsx/fsx.common
 . "$(dirname "$0")/fsx/fsx.common"
 needs shared_mappings || skip
-python3 -c 'import lmdb, plyvel' 2>/dev/null || skip "python3-lmdb or python3-plyvel is not installed"
+python3 -c 'import dbm.gnu, lmdb, plyvel' 2>/dev/null || skip "python3-gdbm, python3-lmdb or python3-plyvel is not installed"
 
 table() { python3 -B "$FSX/kill_table.py" "$@" </dev/null; }
 a=$WORK/a rounds=${ROUNDS:-$(repeated 20)}

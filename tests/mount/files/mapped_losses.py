@@ -36,18 +36,18 @@ def set_quota(size):
 
 
 class User:
-    """A process that maps and locks the file `index`, and has opened a file beside it and a file elsewhere."""
+    """A process that maps and locks the file `index`. It has also opened its log, another file beside it, and a file elsewhere."""
 
     def __init__(self, directory=HERE):
         self.process = Process()
-        self.index, self.log, self.elsewhere = (self.process(os.open, path, O_RDWR | O_CREAT) for path in
-                                                (f'{directory}/index', f'{directory}/log', f'{directory}.elsewhere'))
+        self.index, self.log, self.beside, self.elsewhere = (
+            self.process(os.open, directory + name, O_RDWR | O_CREAT) for name in ('/index', '/index-wal', '/beside', '.elsewhere'))
         self.locked = self.outcome(fcntl.lockf, self.index, fcntl.LOCK_SH)
         if self.locked is None:
             if not self.process(os.fstat, self.index).st_size:
                 self.process(os.ftruncate, self.index, ways.PAGE)
             self.process(ways.touch, self.index)
-        for fd in self.index, self.log, self.elsewhere:
+        for fd in self.index, self.log, self.beside, self.elsewhere:
             self.outcome(os.fsync, fd)
 
     def outcome(self, *call):
@@ -65,7 +65,7 @@ class User:
             self.process(os.fsync, fd)
 
     def expect_state(self, result):
-        for fd in self.index, self.log, self.process(os.open, f'{HERE}/log', O_RDWR):
+        for fd in self.index, self.log, self.beside, self.process(os.open, f'{HERE}/index-wal', O_RDWR):
             self.expect_writes(fd, result)
         self.expect_writes(self.elsewhere, None)
 
@@ -78,7 +78,7 @@ def stop_lines():
 def expect_stop(first, second):
     for user in first, second:
         user.expect_state('ESTALE')
-    Process()(calls.put, f'{HERE}/log', b'a stranger writes', 0)
+    Process()(calls.put, f'{HERE}/index-wal', b'a stranger writes', 0)
     first.process.exit()
     newcomer = User()
     expect("a newcomer's lock while a holder is left", newcomer.locked, 'ESTALE')
@@ -92,6 +92,9 @@ def expect_stop(first, second):
 
 
 def death(lost):
+    if lost == 'link':  # The mount knows a file by its oldest name.
+        calls.put(f'{HERE}/template', b'')
+        os.link(f'{HERE}/template', f'{HERE}/index-wal')
     first, second = User(), User()
     if lost == 'page':
         first.store()
@@ -102,11 +105,12 @@ def death(lost):
 
 
 def harmless_death():
-    """The kernel still has the dirty page. The lost writes are in another directory, or belong to a stranger."""
+    """The kernel still has the dirty page. The lost writes are in no file of the database, or belong to a stranger."""
     first, second, stranger = User(), User(), Process()
     first.process(ways.store, first.index, b'stored', 0)
     first.process(os.write, first.process(os.open, f'{HERE}.other', O_WRONLY | O_CREAT), b'lost')
-    stranger(os.write, stranger(os.open, f'{HERE}/other', O_WRONLY | O_CREAT), b'lost')
+    first.process(os.write, first.process(os.open, f'{HERE}/index-export', O_WRONLY | O_CREAT), b'lost')
+    stranger(os.write, stranger(os.open, f'{HERE}/index-journal', O_WRONLY | O_CREAT), b'lost')
     kill_worker()
     expect('the mapping', second.process(ways.read, 'mmap', second.index, 6, 0), b'stored')
     for user in second, User():
@@ -189,6 +193,11 @@ def works(way):
     ways.write(way, os.memfd_create('probe'), b'x', 0)
 
 
+def truncates():
+    fd = os.memfd_create('probe')
+    ways.truncate_by_io_uring(fd, 1)
+
+
 def refused_log(way):
     """Returns a descriptor whose append was refused."""
     set_quota(10_000)
@@ -210,9 +219,9 @@ def refused_append(way):
     expect('the log', calls.get(f'{THERE}/log'), b'first\nsecond\nthird\n')
 
 
-def own_truncation(way):
+def own_truncation(way, truncation='call'):
     fd = refused_log(way)
-    os.ftruncate(fd, 3)
+    (os.ftruncate if truncation == 'call' else ways.truncate_by_io_uring)(fd, 3)
     os.close(fd)
     calls.catch_up(OTHER)
     expect('the log', calls.get(f'{THERE}/log'), b'fir')

@@ -19,7 +19,8 @@ play() { # NAME CASE [ARGUMENT]; each case has a new mount, because a mount give
 
 if needs resent_calls; then
     play "a worker's death with a page stops the users until all have left" death page
-    play "so does a death with a user's write to a neighbour" death neighbour
+    play "so does a death with a user's write to the log" death log
+    play "  also if the log is a hard link" death link
     play "a death that loses nothing of the users stops nobody" harmless_death
     play "SQLite keeps its commits, also if a stopped process opens another connection" sqlite
 fi
@@ -37,6 +38,12 @@ for way in append io_uring aio; do
         play "$way${hidden:+, hidden}: a refused append removes no line of another host" refused_append $way
         play "$way${hidden:+, hidden}: the program's own truncation afterwards counts" own_truncation $way
     done
+    WITHIN=()
+    if run_case "$WORK/b" truncates 2>/dev/null; then
+        play "$way: so does a truncation by io_uring" own_truncation $way io_uring
+    else
+        leave_out "this kernel cannot truncate by io_uring"
+    fi
 done
 
 stop_mount "$WORK/b"

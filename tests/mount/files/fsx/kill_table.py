@@ -1,7 +1,8 @@
 """kill_table.py cells [COUNT] | kill_table.py play DIRECTORY STORE BLOW ROUNDS [SUPERVISOR] - real stores under kills.
 
-`cells` prints the pairs of a store and a blow. With COUNT, it prints that many, which PACT_SEED chooses.
+`cells` prints the pairs of a store and a blow. With COUNT, it prints that many, which PACT_SEED chooses, and two exports.
 `play` lets writers and a reader work on the store, and strikes at a random moment of each round. SUPERVISOR is the mount's pid.
+The blows `quota` and `size` kill nobody. A writer exports into the store's directory, and the export exceeds that limit.
 
 No store may be damaged, and no acknowledged transaction may be missing. There are two exceptions. A store that never syncs may lose
 transactions when its writer is killed, unless each transaction ends with an unlock. After the death of the mount's worker, the programs may get errors."""
@@ -32,6 +33,10 @@ for name, syncs in ('synced', True), ('unsynced', False):
     STORES[f'leveldb-{name}'] = Store(stores.LevelDb, syncs, False)
     STORES[f'lmdb-{name}'] = Store(functools.partial(stores.Lmdb, writemap=False), syncs)
     STORES[f'lmdb-writemap-{name}'] = Store(functools.partial(stores.Lmdb, writemap=True), syncs)
+    STORES[f'gdbm-{name}'] = Store(stores.Gdbm, syncs, False, has_journal=False)
+MIB = 1 << 20
+QUOTA_BYTES = 12 * MIB
+EXPORTS = {'quota': (14 * MIB, 'EDQUOT'), 'size': (17 * MIB, 'EFBIG')}
 FORKS = multiprocessing.get_context('fork')
 
 
@@ -139,6 +144,37 @@ def play_round(store, blow, directory, supervisor, draw):
             client.kill()
 
 
+def export(path, size):
+    """The small writes leave something to lose in the mount's buffer."""
+    with open(path, 'wb', buffering=0) as file:
+        for _ in range(size // (MIB // 16)):
+            file.write(bytes(MIB // 16))
+
+
+def work_beside_export(store, blow, directory):
+    connection, (size, error) = store.connect(directory, store.syncs), EXPORTS[blow]
+    try:
+        counts = [connection.add_one()]
+        if (result := calls.outcome(export, f'{directory}/db-export', size)) != error:
+            raise Failure(f'the export ends with {result}')
+        calls.outcome(os.unlink, f'{directory}/db-export')
+        return counts + [connection.add_one()]
+    finally:
+        connection.close()
+
+
+def in_child(function, *arguments):
+    with FORKS.Pool(1) as pool:  # LevelDB's thread would not survive the next fork.
+        return pool.apply_async(function, arguments).get(stores.PAUSE_S)
+
+
+def play_export(store, blow, directory):
+    """Returns the counts that the writer has got."""
+    if blow == 'quota':
+        calls.put(f'{directory}/.pact/quota', b'nodes 0 bytes %d\n' % QUOTA_BYTES)
+    return in_child(work_beside_export, store, blow, directory)
+
+
 def stored_count(store, directory):
     connection = store.connect(directory, store.syncs)
     try:
@@ -151,10 +187,9 @@ def stored_count(store, directory):
 def play(directory, name, blow, rounds, supervisor=None):
     store, draw, before = STORES[name], random.Random(f'{os.environ["PACT_SEED"]} {name} {blow}'), 0
     for _ in range(int(rounds)):
-        counts = play_round(store, blow, directory, supervisor, draw)
+        counts = play_export(store, blow, directory) if blow in EXPORTS else play_round(store, blow, directory, supervisor, draw)
         calls.catch_up(directory)  # The kernel releases the files of a process after its end.
-        with FORKS.Pool(1) as pool:  # LevelDB's thread would not survive the next fork.
-            stored = pool.apply_async(stored_count, (store, directory)).get(stores.PAUSE_S)
+        stored = in_child(stored_count, store, directory)
         is_lost = min(counts) <= before or len(set(counts)) < len(counts) or stored < max(counts)
         if stored < before or (is_lost and (store.syncs or store.unlocks or blow != 'writer')):
             raise Failure(f'the count has gone from {before} to {stored}, but the writers have got {sorted(counts)}')
@@ -163,9 +198,11 @@ def play(directory, name, blow, rounds, supervisor=None):
 
 
 def list_cells(count=None):
-    cells = [f'{name} {blow}' for name, store in STORES.items() for blow in ('writer', 'reader', 'worker', 'reload')
+    cells = [f'{name} {blow}' for name, store in STORES.items() for blow in ('writer', 'reader', 'worker', 'reload', *EXPORTS)
              if is_promised(store, blow)]
-    print('\n'.join(random.Random(os.environ['PACT_SEED']).sample(cells, int(count)) if count else cells))
+    if count:
+        cells = dict.fromkeys(random.Random(os.environ['PACT_SEED']).sample(cells, int(count)) + ['gdbm-unsynced quota', 'sqlite-wal-synced size'])
+    print('\n'.join(cells))
 
 
 {'cells': list_cells, 'play': play}[sys.argv[1]](*sys.argv[2:])

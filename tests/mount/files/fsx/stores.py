@@ -98,6 +98,31 @@ class LevelDb:
         self.db.close()
 
 
+class Gdbm:
+    """Python's shelve uses this store, which maps and locks its only file, and has no journal."""
+
+    def __init__(self, directory, syncs):
+        import dbm.gnu
+        self.db, self.syncs = dbm.gnu.open(f'{directory}/db', 'cf'), syncs
+
+    def read(self):
+        return count_in([self.db[key] for key in self.db.keys()])
+
+    def add_one(self):
+        count = self.read() + 1
+        for key in KEYS:
+            self.db[key] = value_of(count)
+        if self.syncs:
+            self.db.sync()
+        return count
+
+    def check(self):
+        self.read()
+
+    def close(self):
+        self.db.close()
+
+
 class Backup:
     """The reader of a store that admits only one process."""
 

@@ -12,6 +12,7 @@ import struct
 PAGE = mmap.PAGESIZE
 LIBC = ctypes.CDLL(None, use_errno=True)
 IO_URING_SETUP, IO_URING_ENTER = 425, 426
+IO_URING_READ, IO_URING_WRITE, IO_URING_FTRUNCATE = 22, 23, 55
 AIO_CALLS = {'x86_64': (206, 209, 208), 'aarch64': (0, 2, 4)}  # io_setup, io_submit and io_getevents
 MAPPINGS = {}
 
@@ -42,9 +43,9 @@ def address_of(memory):
 
 # --- asynchronous calls, one at a time ---
 
-def by_io_uring(writes, fd, memory, offset):
+def io_uring_call(operation, fd, offset, address=0, length=0):
     """struct io_uring_params has the offsets of the submission queue from its word 10 on, and the others from word 20 on."""
-    read_operation, completions_at, entries_at, wait = 22, 0x8000000, 0x10000000, 1
+    completions_at, entries_at, wait = 0x8000000, 0x10000000, 1
     parameters = memory_with(bytes(120))
     ring = syscall(IO_URING_SETUP, 1, address_of(parameters))
     words = struct.unpack('30I', parameters)
@@ -53,10 +54,18 @@ def by_io_uring(writes, fd, memory, offset):
         stack.callback(os.close, ring)
         submissions, completions, entry = (stack.enter_context(mmap.mmap(ring, size, offset=at)) for size, at in
                                            ((submissions_tail + 4, 0), (first_completion + 16, completions_at), (64, entries_at)))
-        struct.pack_into('BxxxiqQI', entry, 0, read_operation + writes, fd, offset, address_of(memory), len(memory))
+        struct.pack_into('BxxxiqQI', entry, 0, operation, fd, offset, address, length)
         struct.pack_into('I', submissions, submissions_tail, 1)
         syscall(IO_URING_ENTER, ring, 1, 1, wait, 0, 0)
         return count_or_raise(struct.unpack_from('8xi', completions, first_completion)[0])
+
+
+def by_io_uring(writes, fd, memory, offset):
+    return io_uring_call(IO_URING_WRITE if writes else IO_URING_READ, fd, offset, address_of(memory), len(memory))
+
+
+def truncate_by_io_uring(fd, size):
+    io_uring_call(IO_URING_FTRUNCATE, fd, size)
 
 
 @functools.cache
