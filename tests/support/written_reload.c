@@ -115,9 +115,11 @@ static void note_descriptor(struct fields *to, const struct descriptor *descript
     NOTE(to, descriptor->changed_by);
     NOTE(to, descriptor->scan);
     NOTE(to, descriptor->shown_to);
+    NOTE(to, descriptor->has_unconfirmed_fstat);
     NOTE(to, descriptor->behind_prev != NULL);
     NOTE(to, descriptor->unreported_prev != NULL);
     NOTE(to, descriptor->creator_prev != NULL);
+    NOTE(to, descriptor->bookmark->progress);
     NOTE(to, descriptor->bookmark->read_to);
     NOTE(to, descriptor->bookmark->dirty);
     NOTE(to, pending_of(descriptor) != NULL);
@@ -163,6 +165,7 @@ struct saved_open_file {
         struct carried_descriptor record;
         struct data *kept;
         int32_t shown_to;
+        enum progress before_fstat;
     } descriptors[FDS];
 };
 
@@ -181,6 +184,7 @@ static void save_open_file(const struct written_file *file, struct saved_open_fi
         to->descriptors[i].fd = descriptor->owner;
         to->descriptors[i].kept = data_ref(written_export_descriptor(descriptor, &to->descriptors[i].record));
         to->descriptors[i].shown_to = written_export_shown(descriptor);
+        to->descriptors[i].before_fstat = written_export_fstat(descriptor);
     }
 }
 
@@ -194,6 +198,7 @@ static void restore_open_file(struct file *file, const struct saved_open_file *f
         fd->descriptor = written_import_descriptor(machine, file->written, fd, &fd->bookmark,
                                                    &from->descriptors[i].record, from->descriptors[i].kept);
         written_import_shown(fd->descriptor, from->descriptors[i].shown_to);
+        written_import_fstat(fd->descriptor, from->descriptors[i].before_fstat);
         data_unref(from->descriptors[i].kept);
     }
     for (size_t i = 0; i < CARRIED_CONTENTS; i++)

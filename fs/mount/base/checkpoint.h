@@ -20,6 +20,7 @@ enum checkpoint_section {
     SECTION_VIEW = 1,
     SECTION_CLAIMS = 2,
     SECTION_SHOWN = 3,
+    SECTION_FSTAT = 4,
     SECTION_END,
 };
 

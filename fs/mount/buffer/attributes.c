@@ -59,6 +59,21 @@ static bool is_at_end(const struct descriptor *reader, uint64_t position)
            (bookmark->progress == PROGRESS_UNREAD && reader->file->paged);
 }
 
+/* The kernel does not say which descriptor an fstat(2) has used, and threads defeat the mount's choice. A reader that
+ * uses read(2) stands where its last read has ended, so another position may be that of a second reader. */
+static bool may_be_other_reader(const struct descriptor *reader, const struct family *family, uint64_t position)
+{
+    const struct descriptor *other;
+    if (!descriptor_has_read_to_end(reader) || position == reader->bookmark->read_to)
+        return false;
+    DL_FOREACH(reader->file->descriptors, other)
+    {
+        if (other != reader && descriptor_is_reader(other) && family_has(family, other->opener))
+            return true;
+    }
+    return false;
+}
+
 /* After a lock, a reader that stands at offset 0 is about to read the newest version. The kernel's pages never have an
  * old version, so a mapping with the old size would end its process by SIGBUS. */
 int written_fstat(struct written *written, struct descriptor *descriptor, struct visit *visit, uint64_t position,
@@ -66,7 +81,7 @@ int written_fstat(struct written *written, struct descriptor *descriptor, struct
 {
     struct bookmark *bookmark = descriptor->bookmark;
     const bool keeps = reader_catch_up(written, descriptor, &visit->family);
-    const bool at_end = is_at_end(descriptor, position) || (!position && written_is_shown(descriptor, &visit->family));
+    const bool at_end = is_at_end(descriptor, position) || (!position && reader_is_shown(descriptor, &visit->family));
     if (reader_is_older(descriptor) && !at_end && !descriptor->paged &&
         (position || !reader_has_named(written, descriptor, &visit->family))) {
         stat->size = bookmark->size;
@@ -76,7 +91,11 @@ int written_fstat(struct written *written, struct descriptor *descriptor, struct
     visit->kind = VISIT_LOOKS;
     if (reader_must_wait(written, descriptor, visit))
         return ERR_BUSY;
-    if (keeps && at_end)
+    if (!keeps || !at_end)
+        return ERR_OK;
+    if (may_be_other_reader(descriptor, &visit->family, position))
+        descriptor->has_unconfirmed_fstat = true;
+    else
         progress_enter(descriptor, PROGRESS_TOLD);
     return ERR_OK;
 }
@@ -87,6 +106,7 @@ uint64_t written_end(struct written *written, struct descriptor *descriptor, con
     if (reader_is_older(descriptor) && written->locked_at > descriptor->read_at && !pending_buffer(descriptor->file))
         reader_move_on(written, descriptor);
     (void)written_fstat(written, descriptor, &(struct visit){.family = *family}, 0, &stat);
+    reader_confirm_fstat(descriptor); /* The request of a seek names its descriptor. */
     return stat.size;
 }
 
@@ -104,7 +124,8 @@ uint64_t written_kernel_size(struct written_file *file)
         const struct bookmark *bookmark = descriptor->bookmark;
         const bool is_older = reader_is_older(descriptor);
         must_be_exact |= descriptor->paged && !is_older;
-        if (is_older && bookmark->progress < PROGRESS_PAST_END && !bookmark->replaced_by)
+        const bool has_more = bookmark->progress < PROGRESS_PAST_END && !descriptor->has_unconfirmed_fstat;
+        if (is_older && has_more && !bookmark->replaced_by)
             needed = number_max(needed, bookmark->size);
     }
     needed = must_be_exact ? 0 : needed;

@@ -5,6 +5,7 @@
 
 #include "fs/mount/buffer/pending.h"
 #include "fs/mount/buffer/reader.h"
+#include "fs/mount/buffer/states.h"
 #include "proto/base/memory.h"
 
 /* --- the pause --- */
@@ -173,6 +174,8 @@ struct data *written_export_descriptor(const struct descriptor *descriptor, stru
     COPY_DESCRIPTOR(to, descriptor);
     if (descriptor->closer)
         to->closer = *descriptor->closer;
+    if (descriptor->has_unconfirmed_fstat)
+        to->bookmark.progress = PROGRESS_TOLD;
     return descriptor->kept;
 }
 
@@ -209,4 +212,18 @@ int32_t written_export_shown(const struct descriptor *descriptor)
 void written_import_shown(struct descriptor *descriptor, int32_t shown_to)
 {
     descriptor->shown_to = shown_to;
+}
+
+enum progress written_export_fstat(const struct descriptor *descriptor)
+{
+    return descriptor->has_unconfirmed_fstat ? descriptor->bookmark->progress : PROGRESS_UNREAD;
+}
+
+/* The import of the files may have moved the descriptor on. */
+void written_import_fstat(struct descriptor *descriptor, enum progress progress)
+{
+    if (progress == PROGRESS_UNREAD || descriptor->bookmark->progress != PROGRESS_TOLD)
+        return;
+    progress_enter(descriptor, progress);
+    descriptor->has_unconfirmed_fstat = true;
 }

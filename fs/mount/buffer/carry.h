@@ -101,5 +101,9 @@ struct descriptor *written_import_descriptor(struct written *written, struct wri
 /* These two carry descriptor.shown_to, which is younger than carried_descriptor. */
 int32_t written_export_shown(const struct descriptor *descriptor);
 void written_import_shown(struct descriptor *descriptor, int32_t shown_to);
+/* carried_descriptor has an unconfirmed fstat(2) as PROGRESS_TOLD, which is how 1.7.0 treats each fstat(2). These two
+ * carry the true progress of such a descriptor, and PROGRESS_UNREAD for any other. */
+enum progress written_export_fstat(const struct descriptor *descriptor);
+void written_import_fstat(struct descriptor *descriptor, enum progress progress);
 
 #endif

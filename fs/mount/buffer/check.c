@@ -65,6 +65,7 @@ static void check_states(const struct descriptor *descriptor)
     else
         assert(bookmark->progress == PROGRESS_UNREAD);
     assert(bookmark->progress != PROGRESS_UNREAD || descriptor->scan == SCAN_NONE); /* 11 */
+    assert(!descriptor->has_unconfirmed_fstat || descriptor_has_read_to_end(descriptor));
     assert((bookmark->loss == LOSS_NONE) == !descriptor->error);
     check_pass(&bookmark->pass);
     assert(bookmark->keeps_writes || !bookmark->has_committed); /* 13 */

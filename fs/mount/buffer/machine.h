@@ -38,7 +38,8 @@
  *       reader    any              first           any
  *       writer    first            any             any
  *
- * 11. A reader that has never read has no scan. A descriptor has a loss exactly if it has an error.
+ * 11. A reader that has never read has no scan. A descriptor has a loss exactly if it has an error. Only a reader
+ *     in PROGRESS_AT_END or PROGRESS_PAST_END has an unconfirmed fstat(2).
  * 12. A pass has an end exactly if it has written, and only a pass that began with a truncation is TRUNCATED or FILLS.
  * 13. A descriptor that has committed keeps its writes after a kill.
  *
@@ -90,6 +91,9 @@ struct descriptor {
     int32_t changed_by; /* The other process that has changed the file last since then, or 0. */
     enum scan scan;
     int32_t shown_to; /* The opener or descendant to which stat(2) has shown a newer content than `kept`, or 0. */
+    /* An fstat(2) has shown the newest version, but may have been that of another descriptor. The next read decides
+     * whether PROGRESS_TOLD follows. */
+    bool has_unconfirmed_fstat;
 
     struct written_timer timer;
     struct descriptor *prev, *next;                       /* in the file */
@@ -101,6 +105,11 @@ struct descriptor {
 static inline bool descriptor_is_reader(const struct descriptor *descriptor)
 {
     return descriptor->reads && !descriptor->writes;
+}
+
+static inline bool descriptor_has_read_to_end(const struct descriptor *descriptor)
+{
+    return descriptor->bookmark->progress == PROGRESS_AT_END || descriptor->bookmark->progress == PROGRESS_PAST_END;
 }
 
 /* Only a descriptor that reads and writes can map its file for writing. An unconfirmed one may still move away. */

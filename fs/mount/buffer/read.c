@@ -99,10 +99,21 @@ void written_path_shown(struct written_file *file, const struct family *family)
     }
 }
 
-bool written_is_shown(const struct descriptor *descriptor, const struct family *family)
+bool reader_is_shown(const struct descriptor *descriptor, const struct family *family)
 {
     return descriptor->shown_to &&
            (descriptor->shown_to == descriptor->opener || descriptor->shown_to == family_process(family));
+}
+
+bool written_needs_kind_of_read(const struct descriptor *descriptor, const struct family *family)
+{
+    return descriptor->has_unconfirmed_fstat || reader_is_shown(descriptor, family);
+}
+
+void reader_confirm_fstat(struct descriptor *descriptor)
+{
+    if (descriptor->has_unconfirmed_fstat)
+        progress_enter(descriptor, PROGRESS_TOLD);
 }
 
 bool reader_catch_up(struct written *written, struct descriptor *descriptor, const struct family *family)
@@ -143,7 +154,7 @@ static bool serves_new_version(const struct descriptor *reader, const struct vis
 {
     const struct bookmark *bookmark = reader->bookmark;
     const bool continues = bookmark->progress != PROGRESS_UNREAD && !visit->names_offset && !is_seek(bookmark, offset);
-    return !continues && written_is_shown(reader, &visit->family);
+    return !continues && reader_is_shown(reader, &visit->family);
 }
 
 static bool moves_on_at(const struct written *written, struct descriptor *reader, const struct visit *visit,
@@ -231,6 +242,9 @@ int written_read(struct written *written, struct descriptor *descriptor, struct 
         *data = read_newest(descriptor, family);
         return ERR_OK;
     }
+    /* A read(2) that continues the last one shows that the fstat(2) was made at another descriptor's position. */
+    if (visit->names_offset || offset != descriptor->bookmark->read_to)
+        reader_confirm_fstat(descriptor);
     if (is_seek(descriptor->bookmark, offset))
         reader_end_scan(written, descriptor);
     if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, visit, offset)) {
@@ -254,7 +268,7 @@ int written_read(struct written *written, struct descriptor *descriptor, struct 
 static bool copy_moves_on(const struct written *written, const struct descriptor *reader, const struct family *family,
                           uint64_t offset)
 {
-    if (reader->bookmark->progress == PROGRESS_TOLD || written_is_shown(reader, family))
+    if (reader->bookmark->progress == PROGRESS_TOLD || reader_is_shown(reader, family))
         return true;
     return !offset && (reader->paged || reader_has_named(written, reader, family));
 }
@@ -263,6 +277,7 @@ static int fill_for_reader(struct written *written, struct descriptor *reader, c
                            uint64_t offset, bool maps)
 {
     struct bookmark *bookmark = reader->bookmark;
+    reader_confirm_fstat(reader);
     reader_end_scan(written, reader);
     if (reader_catch_up(written, reader, family)) {
         if (!maps && !copy_moves_on(written, reader, family, offset))

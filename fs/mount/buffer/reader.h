@@ -47,6 +47,11 @@ void readers_follow_change(struct written *written, struct written_file *file, c
 
 /* Returns whether the caller or the opener, or a descendant, has taken a lock or made a name since the last read. */
 bool reader_has_named(const struct written *written, const struct descriptor *reader, const struct family *family);
+/* Returns whether the descriptor keeps a content that the caller knows to be old. A seek or a copy then moves the
+ * descriptor on. */
+bool reader_is_shown(const struct descriptor *descriptor, const struct family *family);
+/* Takes the descriptor's unconfirmed fstat(2), if there is one, for its own. */
+void reader_confirm_fstat(struct descriptor *descriptor);
 /* Applies what has happened since the descriptor's last call. Returns whether it keeps an old content. */
 bool reader_catch_up(struct written *written, struct descriptor *descriptor, const struct family *family);
 /* Returns whether a call through the descriptor has to wait before it sees the newest content. */

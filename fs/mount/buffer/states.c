@@ -25,6 +25,7 @@ void progress_enter(struct descriptor *reader, enum progress next)
     };
     assert(may_follow(successors, reader->bookmark->progress, next));
     reader->bookmark->progress = next;
+    reader->has_unconfirmed_fstat = false;
 }
 
 void scan_enter(struct descriptor *reader, enum scan next)

@@ -196,7 +196,7 @@ struct visit {
     bool may_wait; /* It is false for a call that holds a lock of the kernel which a writer may need. */
     int32_t thread;
     struct family family;
-    bool names_offset; /* The call is a read at an offset of its own, as pread(2) is. See written_is_shown. */
+    bool names_offset; /* The call is a read at an offset of its own, as pread(2) is. See written_needs_kind_of_read. */
     uint64_t began_ms; /* When the call first had to wait, or 0. */
     uint64_t leaves_ms;
     struct written_file *file; /* NULL unless it is queued. */
@@ -388,9 +388,8 @@ int written_fill(struct written *written, struct descriptor *descriptor, const s
                  bool maps, struct data **data);
 /* Tells that stat(2) of a path has shown the newest version to the family's process. */
 void written_path_shown(struct written_file *file, const struct family *family);
-/* Returns whether the descriptor keeps a content that the caller knows to be old. A seek or a copy then moves the
- * descriptor on. Only then does a read need visit.names_offset. */
-bool written_is_shown(const struct descriptor *descriptor, const struct family *family);
+/* Returns whether the descriptor's next read needs visit.names_offset, which costs a look into /proc. */
+bool written_needs_kind_of_read(const struct descriptor *descriptor, const struct family *family);
 /* Tells that the family's process has taken a lock. If that is not `certain`, it has made a name, which may be one. */
 void written_locked(struct written *written, const struct family *family, bool certain);
 

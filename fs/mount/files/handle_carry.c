@@ -42,6 +42,12 @@ struct carried_shown {
     int32_t shown_to;
 };
 
+/* A reader with an unconfirmed fstat(2). Without this record, the fstat(2) counts as the reader's own. */
+struct carried_fstat {
+    uint64_t fh;
+    enum progress progress;
+};
+
 struct handle_walk {
     struct mount *mount;
     struct checkpoint *checkpoint;
@@ -110,6 +116,9 @@ static void export_handle(const struct handle *handle, struct checkpoint *checkp
     const struct carried_shown shown = {handle->fh, written_export_shown(handle->descriptor)};
     if (shown.shown_to)
         checkpoint_put(checkpoint_section(checkpoint, SECTION_SHOWN), &shown, sizeof shown);
+    const struct carried_fstat unconfirmed = {handle->fh, written_export_fstat(handle->descriptor)};
+    if (unconfirmed.progress != PROGRESS_UNREAD)
+        checkpoint_put(checkpoint_section(checkpoint, SECTION_FSTAT), &unconfirmed, sizeof unconfirmed);
 }
 
 static void export_open_file(const struct file *file, struct checkpoint *checkpoint)
@@ -252,6 +261,19 @@ static void import_shown(struct mount *mount, struct checkpoint *checkpoint)
     }
 }
 
+static void import_fstats(struct mount *mount, struct checkpoint *checkpoint)
+{
+    struct checkpoint *section = checkpoint_section(checkpoint, SECTION_FSTAT);
+    for (struct carried_fstat record; checkpoint_next(section, &record, sizeof record);) {
+        struct handle *handle = handle_lock(mount, record.fh);
+        assert(handle);
+        files_lock(mount);
+        written_import_fstat(handle->descriptor, record.progress);
+        files_unlock(mount);
+        handle_unlock(handle);
+    }
+}
+
 void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool session_lives)
 {
     struct handle_import import = {.mount = mount, .checkpoint = checkpoint, .session_lives = session_lives};
@@ -277,4 +299,5 @@ void handles_import(struct mount *mount, struct checkpoint *checkpoint, bool ses
     files_changed(mount, NULL);
     import_claims(mount, checkpoint);
     import_shown(mount, checkpoint);
+    import_fstats(mount, checkpoint);
 }

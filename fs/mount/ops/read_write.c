@@ -57,7 +57,7 @@ static int read_version(struct handle *handle, uint64_t offset, size_t len, stru
         return ERR_SESSION_EXPIRED;
     cache_begin_read(mount->cache);
     struct written *written = handle_enter(handle, &visit->family);
-    if (written_is_shown(handle->descriptor, &visit->family)) {
+    if (written_needs_kind_of_read(handle->descriptor, &visit->family)) {
         files_unlock(mount);
         visit->names_offset = inquire_names_offset(visit->thread) == ANSWER_YES;
         files_lock(mount);

@@ -141,6 +141,36 @@ start_ensemble 3 --silence 1000
 BACKUP_SERVER=127.0.0.1:$(free_ports 1)
 export BACKUP_SERVER PACTFS_SERVERS=$SERVERS PACTFS_KEY=$KEYS/replica.key
 
+# The pods of a node share /mnt and /run/pactfs. This function runs the container's command with the rendered options.
+start_mount_pod() { # NAME
+    local container='of("DaemonSet").spec.template.spec.containers[0]' script options
+    script=$(holds readers "$container.args[0]" | jq -r .) options=$(holds readers "$container.env[1].value" | jq -r .)
+    options=${options/\/run\/ready/$WORK/$1.ready}
+    OPTIONS=${options/\/etc\/pactfs/$KEYS} sh -c "${script//\/mnt/$WORK/node}" &>"$1.log" &
+    eventually test -e "$1.ready"
+}
+example kubernetes.md 'ro, versions' >readers.yaml
+render readers a b --values readers.yaml
+{ ctl mkdir /teams /teams/web && ctl create /teams/web/page old; } >/dev/null
+mkdir node volume
+check "a mount for readers starts with the manual's values" start_mount_pod first
+first_pod=$!
+mount --bind node/pact/teams/web volume
+exec {page}<volume/page
+ctl set /teams/web/page newer >/dev/null
+check "a volume shows a new version" eventually grep -x newer volume/page
+check "the pod of an upgrade takes that mount over" start_mount_pod second
+second_pod=$!
+check "an open file keeps its size and its content" test "$(stat -Lc %s /dev/fd/$page) $(cat <&$page)" == '3 old'
+check "the probe passes" stat -f volume
+check "the volume takes no write" not touch volume/new
+exec {page}<&-
+umount volume
+kill $first_pod $second_pod
+for pod in $first_pod $second_pod; do check "a mount's pod ends" wait "$pod"; done
+umount node/pact # This is the placeholder.
+ctl rm -r /teams
+
 await_data() { # I
     FOUNDED=yes PACTD_ENSEMBLE=$ENSEMBLE PACTD_DATA=$WORK/data-$1 PACTD_CONFIG=$WORK/$1.conf timeout 120 "$CHART/scripts/await-data"
 }

@@ -459,8 +459,22 @@ restore_anew() {
     check "the team's files are there" prints held-by-node1 pactctl ls /teams/web
 }
 
+serve_readers() {
+    check "the chart is uninstalled for the last time" helm -n pactfs uninstall pactfs
+    check "its mounts end" await not on node1 grep fuse.pactfs /proc/mounts
+    kubectl label --overwrite namespace pactfs pod-security.kubernetes.io/enforce=privileged &>/dev/null
+    example kubernetes.md 'ro, versions' >>"$SHARE/pactfs.yaml"
+    check "the chart is installed for readers" helm -n pactfs install pactfs "$CHART" -f pactfs.yaml --set image.tag=next --wait
+    check "pactctl publishes a file" page /teams/web/greeting
+    check "a node reads the file" await prints hello tree_on node2 cat teams/web/greeting
+    check "the nodes' mounts are read-only" prints Read-only tree_on node2 touch teams/web/new
+    k rollout restart daemonset/pactfs-mount >/dev/null
+    check "new pods take those mounts over" k rollout status --timeout 5m daemonset/pactfs-mount
+    check "the node still reads the file" prints hello tree_on node2 cat teams/web/greeting
+}
+
 : "${STEPS:=use_volume upgrade_programs correct_upgrades correct_installation scale second_release lose_one_volume lose_one_node
-    lose_one_mount restore_backup replace_claim reinstall restore_anew}"
+    lose_one_mount restore_backup replace_claim reinstall restore_anew serve_readers}"
 for step in prepare_cluster install_chart $STEPS; do
     echo "# $step begins after $SECONDS s"
     $step

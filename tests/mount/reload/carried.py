@@ -111,6 +111,20 @@ def readers(here, there):
     assert fresh(here / 'during') == b'new'
 
 
+def follower(here, there):
+    """The fstat(2) is made at another position than the end of the last read, so only the pread(2) shows whose it was."""
+    fd = opened(here / 'log', b'old', os.O_RDONLY)
+    os.open(here / 'log', os.O_RDONLY)
+    assert os.pread(fd, 9, 0) == b'old'
+    sync(there)
+    (there / 'log').write_bytes(b'newer')
+    sync(here)
+    assert os.fstat(fd).st_size == 5
+    yield
+    yield
+    assert os.pread(fd, 9, 3) == b'er'
+
+
 def listing(here, there):
     names = [f'{number:0200}' for number in range(180)]
     for name in names:
@@ -244,8 +258,8 @@ def advance(children):
 
 def main():
     # A change of names can commit buffers. So the cases with buffers begin last, and end first.
-    cases = (listing, owned_entry, waiters, granted_meanwhile, watcher, readers, transaction, control_file, removed_file, tmpfile,
-             new_file, bare_truncation, half_rewrite, change_in_place)
+    cases = (listing, owned_entry, waiters, granted_meanwhile, watcher, readers, follower, transaction, control_file, removed_file,
+             tmpfile, new_file, bare_truncation, half_rewrite, change_in_place)
     children = [start(case) for case in cases if case.__name__ not in sys.argv[3:]]
     sync(sys.argv[2])
     for _ in range(2):

@@ -390,3 +390,24 @@ def reused_number(scene):
     reader(os.close, first)
     new = reader(os.open, scene.here('f'), O_RDONLY)
     expect('the sizes', (reader(size_at, old), reader(size_at, new)), (len(OLD), len(NEW)))
+
+
+@case(6, 'a follower by fstat and {how} with a second descriptor gets a {sizes} version', local=True,
+      how=('read', 'pread', 'sendfile'), sizes=('longer', 'shorter'))
+def follower_with_sibling(scene, how, sizes):
+    """Only read(2) leaves the descriptor's position at the end, so the other ways look like another thread's fstat(2)."""
+    def fetch(offset):
+        if how == 'read':
+            reader(os.lseek, fd, offset, SEEK_SET)
+            return reader(os.read, fd, 1 << 20)
+        return reader(os.pread if how == 'pread' else calls.read_by_sendfile, fd, 1 << 20, offset)
+
+    old, new = versions(sizes)
+    scene.plant('f', old)
+    reader, fd = scene.reading('f')
+    reader(os.open, scene.here('f'), O_RDONLY)
+    expect('the first version', fetch(0) if how == 'read' else reader(os.pread, fd, 1 << 20, 0), old)
+    scene.overwrite('f', new)
+    expect('the size', reader(size_at, fd), len(new))
+    offset = len(old) if len(new) > len(old) else 0
+    expect('the new bytes', fetch(offset), new[offset:])
