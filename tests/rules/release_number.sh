@@ -1,6 +1,6 @@
 #!/bin/bash
 # The programs have a higher number than the last release, so that an operator can see an unfinished upgrade. RELEASES.md has
-# a row and a section for each release. Where the history reaches back to a release, the row must agree with its sources.
+# a row for each release, and a section for the last two. Where the history reaches back to a release, the row must agree with its sources.
 # Usage: release_number.sh BUILD-DIRECTORY
 set -euo pipefail
 build=$(realpath "${1:?usage: release_number.sh BUILD-DIRECTORY}")
@@ -16,13 +16,12 @@ for program in pactd pactfs pactctl; do
     [[ $("$build/$program" --version) == "$program $number" ]] || fault "$program is not $number, the first row of RELEASES.md"
 done
 [[ $(state_version <replica/state/state.h) == "$state" ]] || fault "$number does not have state version $state"
-grep -qxF "## $number" RELEASES.md || fault "RELEASES.md has no section for $number"
+[[ $(sed -n 's/^## //p' RELEASES.md | xargs) == "$number $last_number" ]] || fault "the sections of RELEASES.md are not $number and $last_number"
 [[ $(<tests/released/last) == "$last_revision"* ]] || fault "the second row of RELEASES.md is not tests/released/last"
 printf '%s\n' "$last_number" "$number" | sort --check=quiet --unique --version-sort ||
     fault "$number is not above the last release's $last_number"
 
 while read -r number state revision; do
-    grep -qxF -e "## $number" -e "## $number ($revision)" RELEASES.md || fault "RELEASES.md has no section for $revision"
     compgen -G "tests/released/$revision/*.tar.xz" >/dev/null || fault "tests/released has no data of $revision"
     if project=$(git show "$revision:CMakeLists.txt" 2>/dev/null); then
         [[ $project == *"project(pactfs VERSION $number "* ]] || fault "$revision does not have the number $number"

@@ -83,6 +83,14 @@ exits 1 "there is no session" run sessions end -- fffffff
 
 gives "an operand with a dash after --" 80 ctl get -- -x
 gives "  and without --, if the command has no options" 80 ctl get -x
+# These commands were released without options, so they take any word for an operand. A command's first option must not change that.
+for command in stat get edit txn revoke whoami completion help; do
+    for word in -odd --odd; do
+        run "$command" "$word" </dev/null &>"$WORK/bare"
+        run "$command" -- "$word" </dev/null &>"$WORK/marked"
+        check "$command takes $word for an operand" diff "$WORK/bare" "$WORK/marked"
+    done
+done
 gives "-- as a value" -- eval 'ctl set /app/port -- && ctl get /app/port'
 check "the only word after rm -r is the path" ctl rm -r -x
 exits 1 "no such znode" ctl get /-x
