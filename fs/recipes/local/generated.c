@@ -14,6 +14,8 @@
 #include "fs/recipes/base/mounted.h"
 #include "fs/recipes/local/mirror.h"
 #include "proto/base/limits.h"
+#include "proto/base/memory.h"
+#include "proto/base/number.h"
 #include "proto/os/clock.h"
 #include "proto/os/replace_file.h"
 
@@ -148,6 +150,49 @@ static void clear_reload_mark(const struct generated *file)
         unlink(file->mark.text);
 }
 
+/* The file is never empty. Newlines cover the rest of longer old content until the truncation, so that no reader takes
+ * the end of an old line for a line. */
+static int overwrite_content(int fd, struct file_data *content)
+{
+    struct stat old;
+    if (fstat(fd, &old) != 0)
+        return errno;
+    const size_t padded = number_max(content->len, (size_t)old.st_size);
+    content->at = mem_grow(content->at, padded + 1);
+    memset(content->at + content->len, '\n', padded - content->len);
+    const int error = write_fully(fd, (struct bytes){content->at, padded});
+    return error != 0 || (ftruncate(fd, (off_t)content->len) == 0 && fsync(fd) == 0) ? error : errno;
+}
+
+/* No rename can replace a mount point, such as a container's /etc/hosts. */
+static bool install_in_place(const struct generated *file)
+{
+    struct file_data content = {0};
+    const int fd = open(file->path.text, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0)
+        return keep_after_error(file, file->path.text, errno);
+    int error = file_data_load(&content, file->draft_path.text, SIZE_MAX);
+    /* A full disk must show before the first byte changes. Not every filesystem can reserve space. */
+    if (error == 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)content.len) != 0 &&
+        (errno == ENOSPC || errno == EDQUOT))
+        error = errno;
+    if (error != 0)
+        keep_after_error(file, file->path.text, error);
+    else if ((error = overwrite_content(fd, &content)) != 0)
+        fail("%s: %s; the file may be incomplete until the next try", file->path.text, strerror(error));
+    close(fd);
+    free(content.at);
+    return error == 0;
+}
+
+static bool replace_by_draft(const struct generated *file)
+{
+    if (rename(file->draft_path.text, file->path.text) != 0)
+        return errno == EBUSY ? install_in_place(file) : keep_after_error(file, file->draft_path.text, errno);
+    fail_on(file->path.text, sync_name(AT_FDCWD, file->path.text));
+    return true;
+}
+
 bool generated_install(struct generated *file)
 {
     /* The draft is closed first, because a check cannot execute a file that is open for writing. */
@@ -162,13 +207,11 @@ bool generated_install(struct generated *file)
     error = store_file(file->mark.text, O_NOFOLLOW, bytes_of_text(file->layout == LAYOUT_RENDER ? "reload\n" : ""));
     if (error != 0)
         return keep_after_error(file, file->mark.text, error);
-    if (rename(file->draft_path.text, file->path.text) != 0) {
-        error = errno;
+    if (!replace_by_draft(file)) {
         if (file->reload_ms == NO_LIMIT_MS)
             clear_reload_mark(file);
-        return keep_after_error(file, file->draft_path.text, error);
+        return false;
     }
-    fail_on(file->path.text, sync_name(AT_FDCWD, file->path.text));
     file->reload_ms = 0;
     return true;
 }
