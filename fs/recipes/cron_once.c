@@ -47,7 +47,7 @@ static int skip_run(const char *runs, const char *lock)
     return EXIT_DONE;
 }
 
-/* The runs that a leftover process keeps out are silent, so this run tells the operator. */
+/* The runs that a leftover process may keep out are silent, so this run tells the operator. */
 static void warn_of_heir(int fd, const char *lock)
 {
     struct file_data name = {0};
@@ -55,10 +55,9 @@ static void warn_of_heir(int fd, const char *lock)
     for (unsigned waited_ms = 0; (heir = runner_find_heir(fd)) != 0 && waited_ms < PATIENCE_MS; waited_ms += LOOK_MS)
         pause_ms(LOOK_MS);
     if (heir != 0 && file_data_load(&name, pathname_format("/proc/%d/comm", heir).text, NAME_MAX) == 0)
-        fail(
-            "warning: process %d (%.*s) outlives the job and keeps %s, so all hosts skip their runs; end that process, "
-            "and use -o for a job that starts a daemon",
-            heir, (int)strcspn(name.at, "\n"), name.at, lock);
+        fail("warning: process %d (%.*s) outlives the job and keeps %s; if that process still lives at the next run, "
+             "all hosts skip that run; use -o for a job that starts a daemon",
+             heir, (int)strcspn(name.at, "\n"), name.at, lock);
     free(name.at);
 }
 

@@ -176,6 +176,9 @@ next_day nightly
 check "a run of the next day is skipped with status 0" eval 'pactfs-recipes cron-once "$b/nightly" touch ran 2>next.said && test ! -e ran'
 check "  and with a warning" grep 'no run has begun for a day; end the holder' next.said
 kill "$(<daemon.pid)"
+eventually flock -n "$b/nightly/lock" true
+check "the job runs again when the daemon has ended" test "$(pactfs-recipes cron-once "$b/nightly" echo ran 2>&1)" = ran
+check "  so the first warning has only named a risk" grep 'if that process still lives at the next run' first.said
 check "with -o, a daemon gets no warning" test -z "$(pactfs-recipes cron-once -o "$a/free" sh -c "$daemon" 2>&1)"
 next_day free
 eventually flock -n "$b/free/lock" true
