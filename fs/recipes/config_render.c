@@ -6,11 +6,13 @@
 #include <unistd.h>
 
 #include "fs/recipes/base/hook.h"
+#include "fs/recipes/base/outage.h"
 #include "fs/recipes/follow/observer.h"
 #include "fs/recipes/follow/source.h"
 #include "fs/recipes/local/generated.h"
 #include "fs/recipes/local/template.h"
 #include "fs/recipes/recipes.h"
+#include "fs/recipes/returning.h"
 #include "proto/base/limits.h"
 #include "proto/os/clock.h"
 
@@ -24,13 +26,17 @@ struct renderer {
     struct generated file;
     struct template_input input;
     struct source source;
+    struct returning returning;
     uint64_t scan_ms; /* When a run that may be waiting for its input is next compared with the tree. */
 };
 
 static bool has_new_template(void *arg)
 {
     struct renderer *renderer = arg;
-    return template_update(&renderer->input);
+    const bool is_new = template_update(&renderer->input);
+    if (is_new)
+        returning_clear(&renderer->returning); /* A new template does not wait for missing entries. */
+    return is_new;
 }
 
 static void discard_result(void *arg)
@@ -117,6 +123,27 @@ static bool render_file(struct renderer *renderer)
     return is_installed;
 }
 
+static void render_or_await_entries(struct renderer *renderer)
+{
+    struct observer *observer = &renderer->observer;
+    struct returning *returning = &renderer->returning;
+    const bool was_waiting = returning->missing_ms != 0;
+    const uint64_t now_ms = clock_boot_ms();
+    const uint64_t until_ms = returning_wait_until(returning, &observer->scan, outage_last_ms(), now_ms);
+    if (now_ms < until_ms) {
+        if (!was_waiting)
+            fail("%s lacks ephemeral entries after an outage; %s stays while they may return", renderer->directory,
+                 renderer->file.path.text);
+        observer->repeat_ms = until_ms;
+    } else if (render_file(renderer)) {
+        returning_note_rendered(returning, &observer->scan, now_ms);
+        if (returning->has_ephemerals)
+            outage_monitor_start(renderer->directory, renderer->file.path.text);
+    } else {
+        observer_repeat(observer);
+    }
+}
+
 static int keep_rendering(struct renderer *renderer)
 {
     struct observer *observer = &renderer->observer;
@@ -135,12 +162,13 @@ static int keep_rendering(struct renderer *renderer)
         const enum observation seen = observer_wait(observer, renderer->file.reload_ms);
         if (seen == OBSERVED_LOSS)
             break;
-        if (seen == OBSERVED_CHANGE && !render_file(renderer))
-            observer_repeat(observer);
+        if (seen == OBSERVED_CHANGE)
+            render_or_await_entries(renderer);
         generated_discard(&renderer->file);
         generated_reload(&renderer->file);
     }
     observer_close(observer);
+    returning_clear(&renderer->returning);
     free(renderer->input.text.at);
     return EXIT_FAILED;
 }

@@ -46,7 +46,6 @@ int recipe_service_discovery(char **words)
     struct generated file = {.layout = LAYOUT_DISCOVERY, .reload = *words != NULL ? words : NULL};
     if (require_mount(registry) != EXIT_DONE || !generated_open(&file, path) || require_source(registry) != EXIT_DONE)
         return EXIT_FAILED;
-    if (!outage_monitor_start(registry))
-        fail("warning: cannot start a thread, so a long outage can empty %s", path);
+    outage_monitor_start(registry, path);
     return follow_registry(registry, &file);
 }

@@ -3,6 +3,7 @@
 #include "fs/job/message.h"
 #include "fs/job/runner.h"
 #include "fs/recipes/base/name_set.h"
+#include "fs/recipes/base/outage.h"
 #include "fs/recipes/base/quote.h"
 #include "fs/recipes/registry.h"
 #include "fs/recipes/upstream_address.h"
@@ -10,9 +11,6 @@
 #include "proto/base/number.h"
 
 #define BLANKS " \t\r\n"
-
-/* A service needs this long for a new session, its check and its entry. */
-enum { REGISTER_AGAIN_MS = 15000 };
 
 struct upstream_server {
     char *name, *address;
@@ -66,8 +64,7 @@ static uint64_t listed_until_ms(const struct upstream_server *server, uint64_t o
 {
     if (server->missing_ms == NO_LIMIT_MS)
         return NO_LIMIT_MS;
-    /* A series of outages must not keep a dead service for ever. */
-    return server->found_ms <= outage_ms ? number_min(outage_ms, server->missing_ms) + REGISTER_AGAIN_MS : 0;
+    return server->found_ms <= outage_ms ? outage_return_deadline(outage_ms, server->missing_ms) : 0;
 }
 
 /* Returns when the next server expires. */

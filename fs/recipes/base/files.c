@@ -75,6 +75,11 @@ struct bytes file_data_bytes(const struct file_data *data)
     return (struct bytes){data->at, data->len};
 }
 
+struct file_data file_data_copy(const struct file_data *data)
+{
+    return data->at != NULL ? (struct file_data){mem_copy(data->at, data->len), data->len, data->len + 1} : *data;
+}
+
 static int append_piece(struct file_data *data, int fd, off_t offset)
 {
     char piece[64 * KIB];

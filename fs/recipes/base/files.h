@@ -35,6 +35,7 @@ struct file_data {
     size_t len, room;
 };
 struct bytes file_data_bytes(const struct file_data *data);
+struct file_data file_data_copy(const struct file_data *data);
 
 /* The following functions return 0 or an errno. */
 

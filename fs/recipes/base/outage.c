@@ -12,12 +12,15 @@
 #include "fs/recipes/base/files.h"
 #include "fs/recipes/base/mounted.h"
 #include "fs/recipes/base/own_session.h"
+#include "proto/base/number.h"
 #include "proto/os/clock.h"
 #include "proto/os/signals.h"
 
 enum { OUTAGE_POLL_MS = 500 };
 /* A failover is shorter. The own session's timeout is no measure, because other hosts may have shorter timeouts. */
 enum { OUTAGE_SILENCE_MS = 3000 };
+/* A service needs this long for a new session, its check and its entry. */
+enum { REGISTER_AGAIN_MS = 15000 };
 
 static _Atomic uint64_t last_outage_ms;
 
@@ -86,6 +89,9 @@ static bool is_in_outage(const char *directory)
     const uint32_t silence_ms = outage_silence_ms(directory);
     if (silence_ms != SILENCE_UNKNOWN)
         return silence_ms >= OUTAGE_SILENCE_MS;
+    /* A sync that times out would make config-render discard a result; see source.h. */
+    if (session_is_disconnected(directory))
+        return true;
     /* A process that has no lease although a leader answers is only fenced. */
     return is_outage_errno(mounted_sync(directory)) || outage_silence_ms(directory) != SILENCE_UNKNOWN;
 }
@@ -98,13 +104,24 @@ static void *monitor_outages(void *directory)
     return NULL;
 }
 
-bool outage_monitor_start(const char *directory)
+void outage_monitor_start(const char *directory, const char *file)
 {
+    static bool is_started;
     pthread_t thread;
-    return thread_start_unsignalled(&thread, monitor_outages, (void *)directory) && pthread_detach(thread) == 0;
+    if (is_started)
+        return;
+    is_started = true;
+    if (!thread_start_unsignalled(&thread, monitor_outages, (void *)directory) || pthread_detach(thread) != 0)
+        fail("warning: cannot start a thread, so a long outage can empty %s", file);
 }
 
 uint64_t outage_last_ms(void)
 {
     return last_outage_ms;
+}
+
+uint64_t outage_return_deadline(uint64_t outage_ms, uint64_t missing_ms)
+{
+    /* A series of outages must not keep a dead service for ever. */
+    return number_min(outage_ms, missing_ms) + REGISTER_AGAIN_MS;
 }

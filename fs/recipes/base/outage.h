@@ -18,10 +18,12 @@ int outage_remove(const char *path, const struct stat *status);
 /* Returns for how long no leader has confirmed the session of the directory's mount. Returns 0 without a mount. */
 uint32_t outage_silence_ms(const char *directory);
 
-/* Starts a thread that notes each outage, also while the recipe runs a command. A process can call it once, and the
- * path must stay valid. Returns false on failure. */
-bool outage_monitor_start(const char *directory);
+/* Starts a thread that notes each outage, also while the recipe runs a command. Only a process's first call has an
+ * effect. The path must stay valid. On failure, a warning names `file`, which is made from the directory. */
+void outage_monitor_start(const char *directory, const char *file);
 /* Returns the last moment of the latest outage on clock_boot_ms, or 0 if the thread has seen none. */
 uint64_t outage_last_ms(void);
+/* Returns until when an entry from before that moment is awaited, if the entry is missing since `missing_ms`. */
+uint64_t outage_return_deadline(uint64_t outage_ms, uint64_t missing_ms);
 
 #endif

@@ -63,3 +63,11 @@ bool session_is_rejected(const char *directory)
     free(text);
     return is_rejected;
 }
+
+bool session_is_disconnected(const char *directory)
+{
+    char *text = read_session_file(directory);
+    const bool is_disconnected = text != NULL && strstr(text, "\nstate connected\n") == NULL;
+    free(text);
+    return is_disconnected;
+}

@@ -10,5 +10,8 @@ bool session_owns(const char *path);
 /* Returns whether the directory's mount has lost its session, and the replicas refuse a new one. Returns false if the
  * root of the mount is out of sight. */
 bool session_is_rejected(const char *directory);
+/* Returns whether the session of the directory's mount has any state but `connected`. Returns false if the root of the
+ * mount is out of sight. */
+bool session_is_disconnected(const char *directory);
 
 #endif

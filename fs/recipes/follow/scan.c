@@ -27,6 +27,11 @@ static bool is_same_instant(struct timespec a, struct timespec b)
     return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
 }
 
+static bool has_same_permissions(const struct stat *a, const struct stat *b)
+{
+    return a->st_mode == b->st_mode && a->st_uid == b->st_uid && a->st_gid == b->st_gid;
+}
+
 /* The device is left out, because a restarted mount may have another one. */
 static bool is_same_commit(const struct scan_state *a, const struct scan_state *b)
 {
@@ -51,15 +56,17 @@ static enum scan_change compare_states(const struct scan_state *old, const struc
     if (old == NULL || !(is_same_commit(old, new) || is_rewritten_unchanged(old, new)))
         return SCAN_CHANGED;
     const struct stat *a = &old->status, *b = &new->status;
-    if (extent != SCAN_COMMITS && (a->st_mode != b->st_mode || a->st_uid != b->st_uid || a->st_gid != b->st_gid))
+    if (extent != SCAN_COMMITS && !has_same_permissions(a, b))
         return SCAN_CHANGED;
     return is_same_instant(a->st_mtim, b->st_mtim) && is_same_instant(a->st_ctim, b->st_ctim) ? SCAN_SAME
                                                                                               : SCAN_TOUCHED;
 }
 
-static struct file_data copy_file_data(const struct file_data *data)
+bool scan_state_is_untouched(const struct scan_state *old, const struct scan_state *new)
 {
-    return data->at != NULL ? (struct file_data){mem_copy(data->at, data->len), data->len, data->len + 1} : *data;
+    if (!S_ISDIR(new->status.st_mode))
+        return compare_states(old, new, SCAN_TREE) == SCAN_SAME;
+    return old->status.st_ino == new->status.st_ino &&has_same_permissions(&old->status, &new->status);
 }
 
 static int read_zxid(const char *path, mode_t mode, enum scan_extent extent, uint64_t *zxid)
@@ -82,7 +89,7 @@ static int read_file_state(const char *path, enum scan_extent extent, const stru
         return error;
     if (old != NULL && is_same_commit(old, new) && old->status.st_mode == new->status.st_mode) {
         new->version = old->version;
-        new->content = copy_file_data(&old->content);
+        new->content = file_data_copy(&old->content);
         return 0;
     }
     if (stat(path, &new->status) != 0)
@@ -119,7 +126,7 @@ static void add_scan_entry(struct scan *scan, const char *path, const struct sca
 {
     struct scan_entry *entry = mem_new(sizeof *entry);
     *entry = (struct scan_entry){.path = mem_text(path), .state = *state, .parent = parent};
-    entry->state.content = copy_file_data(&state->content);
+    entry->state.content = file_data_copy(&state->content);
     HASH_ADD_KEYPTR(hh, scan->entries, entry->path, (unsigned)strlen(path), entry);
 }
 

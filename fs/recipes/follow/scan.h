@@ -43,5 +43,7 @@ struct scan {
 int scan_take(struct scan *scan, const struct scan *last, const char *path, enum scan_extent extent,
               struct follow *follow);
 void scan_clear(struct scan *scan);
+/* Returns whether two states of a path are equal. A directory's names and times are not compared. */
+bool scan_state_is_untouched(const struct scan_state *old, const struct scan_state *new);
 
 #endif
