@@ -1,6 +1,7 @@
 #include "fs/recipes/follow/scan.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 
 #include "fs/recipes/base/mounted.h"
 #include "fs/recipes/base/name_set.h"
@@ -130,6 +131,13 @@ static void add_scan_entry(struct scan *scan, const char *path, const struct sca
     HASH_ADD_KEYPTR(hh, scan->entries, entry->path, (unsigned)strlen(path), entry);
 }
 
+/* vim and nano create such a file even when they only show a file. vim also tries the ending "swpx". */
+static bool is_swap_file(const char *path, const struct stat *status)
+{
+    const char *name = basename(path);
+    return S_ISREG(status->st_mode) && (fnmatch(".*.sw[m-px]", name, 0) == 0 || fnmatch(".*.swpx", name, 0) == 0);
+}
+
 static int scan_path(const struct scanner *scanner, const char *path, const struct scan_entry *parent)
 {
     struct scan *scan = scanner->scan;
@@ -142,11 +150,13 @@ static int scan_path(const struct scanner *scanner, const char *path, const stru
     if (scanner->follow != NULL && (parent == NULL || (lstat(path, &new.status) == 0 && S_ISLNK(new.status.st_mode))))
         follow_path(scanner->follow, path);
     const int error = read_file_state(path, scanner->extent, old, &new);
-    if (error == 0 && is_being_written(scanner, path, old, &new)) {
+    const bool is_ignored = scanner->extent == SCAN_COMMITS && parent != NULL && is_swap_file(path, &new.status);
+    const bool counts = error == 0 && !is_ignored;
+    if (counts && is_being_written(scanner, path, old, &new)) {
         scan->has_writer = true;
         if (old != NULL)
             add_scan_entry(scan, path, old, parent);
-    } else if (error == 0) {
+    } else if (counts) {
         const enum scan_change change = compare_states(old, &new, scanner->extent);
         scan->change = change > scan->change ? change : scan->change;
         add_scan_entry(scan, path, &new, parent);

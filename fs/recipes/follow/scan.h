@@ -10,7 +10,7 @@
 #include "proto/base/hash_table.h"
 
 enum scan_extent {
-    SCAN_COMMITS,   /* A file or a tree, which may be missing. Each commit of a file is a change. */
+    SCAN_COMMITS,   /* A file or a tree, which may be missing. Each commit is a change, except in a swap file. */
     SCAN_DIRECTORY, /* The visible files of a directory, with their content. */
     SCAN_TREE,
 };
