@@ -1,5 +1,6 @@
 #include "fs/job/guard.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -30,7 +31,8 @@ struct guard_orders {
     _Atomic uint64_t until_ms;       /* On clock_boot_ms. */
     _Atomic uint64_t grace_until_ms; /* It is 0 until the wrapper asks for the end of the job. */
     uint32_t kill_after_ms;
-    char variable[2 * LIMIT_PATH_BYTES];
+    unsigned variable_count;
+    char variables[GUARD_VARIABLES][2 * LIMIT_PATH_BYTES];
 };
 
 /* --- in the guard --- */
@@ -99,8 +101,8 @@ _Noreturn static void be_guard(struct guard *guard, pid_t wrapper)
     runner->redirections = guard->redirections;
     await_start(orders, wrapper);
     runner->kill_after_ms = orders->kill_after_ms;
-    if (orders->variable[0])
-        putenv(orders->variable);
+    for (unsigned i = 0; i < orders->variable_count; i++)
+        putenv(orders->variables[i]);
     runner->status = runner_start(runner, guard->command);
     setsid();
     signal(SIGPIPE, SIG_IGN); /* A message that nobody reads must not end the guard. */
@@ -135,7 +137,9 @@ int guard_begin(struct guard *guard)
 
 void guard_export(struct guard *guard, const char *name, const char *value)
 {
-    snprintf(guard->orders->variable, sizeof guard->orders->variable, "%s=%s", name, value);
+    struct guard_orders *orders = guard->orders;
+    assert(orders->variable_count < GUARD_VARIABLES);
+    snprintf(orders->variables[orders->variable_count++], sizeof *orders->variables, "%s=%s", name, value);
 }
 
 /* The lease counts from before the question, because the answer may be late. */

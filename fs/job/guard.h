@@ -9,6 +9,8 @@
 #include "fs/client/text/lease_text.h"
 #include "fs/job/runner.h"
 
+enum { GUARD_VARIABLES = 2 };
+
 struct guard {
     /* The caller sets these. */
     char *const *command;
@@ -28,7 +30,7 @@ struct guard {
 /* Starts the guard, which inherits the open files. Call it in place of runner_begin, before any thread starts. Returns
  * an exit code. guard_end must follow in any case. */
 int guard_begin(struct guard *guard);
-/* Sets one variable of the command's environment. */
+/* Sets a variable of the command's environment. Call it at most GUARD_VARIABLES times, before guard_run. */
 void guard_export(struct guard *guard, const char *name, const char *value);
 /* Runs the job to its end, and returns the exit code. `renew` returns ERR_OK with the lease, SESSION_EXPIRED, or
  * another error if the place was taken away. It is also called after runner_wake. A message names the `place`. */

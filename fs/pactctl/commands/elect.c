@@ -117,6 +117,21 @@ static void export_entry(struct election *election)
     free(path);
 }
 
+/* Entries lead in the order of their creation, so the zxid of the creation is a fencing token. Returns ERR_OK, or
+ * ERR_NO_NODE if the entry has been removed. */
+static int export_creation_zxid(struct election *election)
+{
+    struct client *client = election->locked.tool->client;
+    const struct node *own = state_node(client_lock(client), election->entry);
+    if (own != NULL) {
+        struct node_stat stat;
+        node_stat(own, &stat);
+        locked_run_export_token(&election->locked, stat.czxid);
+    }
+    client_unlock(client);
+    return own != NULL ? ERR_OK : ERR_NO_NODE;
+}
+
 /* Becomes a candidate and waits. Returns ERR_OK once this process leads. */
 static int win(struct election *election)
 {
@@ -127,7 +142,8 @@ static int win(struct election *election)
         return code;
     export_entry(election);
     tell_leader(election);
-    return locked_run_wait(&election->locked, look_at_election, election);
+    code = locked_run_wait(&election->locked, look_at_election, election);
+    return code == ERR_OK ? export_creation_zxid(election) : code;
 }
 
 int command_elect(struct tool *tool, char **words)

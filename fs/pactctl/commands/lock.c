@@ -217,14 +217,11 @@ static int tell_refusal(const struct lock_call *call, int code)
     return fail("%s: %s", call->locked.path, error_text(code));
 }
 
-/* Exports the fencing token. Other services can use it to reject the command once the lock has a later holder. */
 static void export_token(struct lock_call *call)
 {
-    char text[24];
     struct client *client = call->locked.tool->client;
-    snprintf(text, sizeof text, "%llu", (unsigned long long)state_lock_zxid(client_lock(client), call->id));
+    locked_run_export_token(&call->locked, state_lock_zxid(client_lock(client), call->id));
     client_unlock(client);
-    guard_export(&call->locked.guard, "PACTFS_LOCK_ZXID", text);
 }
 
 int command_lock(struct tool *tool, char **words)

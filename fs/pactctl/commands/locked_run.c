@@ -1,5 +1,7 @@
 #include "fs/pactctl/commands/locked_run.h"
 
+#include <stdio.h>
+
 #include "fs/pactctl/commands/local_mounts.h"
 #include "fs/pactctl/tool/connect.h"
 #include "proto/base/quantity.h"
@@ -92,6 +94,13 @@ int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg
         if (event == RUNNER_LATE)
             return ERR_LOCKED;
     }
+}
+
+void locked_run_export_token(struct locked_run *locked, uint64_t zxid)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%llu", (unsigned long long)zxid);
+    guard_export(&locked->guard, "PACTFS_LOCK_ZXID", text);
 }
 
 struct renewal {

@@ -28,6 +28,8 @@ int locked_run_watch(struct locked_run *locked, enum subscription_kind kind, uin
 /* Waits while `look` returns ERR_LOCK_WAITS, then returns the code of `look`. The wait also ends with ERR_LOCKED at the
  * deadline, ERR_INTERRUPTED after a signal, or ERR_SESSION_EXPIRED. */
 int locked_run_wait(struct locked_run *locked, int (*look)(void *arg), void *arg);
+/* Gives the command its fencing token. Other services can use it to reject the command once there is a later holder. */
+void locked_run_export_token(struct locked_run *locked, uint64_t zxid);
 /* Runs the command and returns the exit code. If `look` stops returning ERR_OK or the session is lost, prints a message
  * and terminates the command. */
 int locked_run_command(struct locked_run *locked, int (*look)(void *arg), void *arg);

@@ -77,6 +77,19 @@ ends 0 "$e"
 echo "# the rest"
 # shellcheck disable=SC2016  # for the command's shell
 gives "the command knows its entry" "/one/0000000000-$(hostname)" ctl elect /one sh -c 'echo $PACTFS_ENTRY'
+token=$(ctl elect /one printenv PACTFS_LOCK_ZXID)
+check "  and its fencing token" test "$token" -gt 0
+ctl rm /one
+check "  which rises, even in a directory that was made again" test "$(ctl elect /one printenv PACTFS_LOCK_ZXID)" -gt "$token"
+pactctl=("$PACT_BIN/pactctl" -s "$SERVERS")
+# shellcheck disable=SC2016  # for the command's shell
+gives "the command reads its entry" 10.0.0.7 ctl elect -d 10.0.0.7 /one sh -c '"$@" get "$PACTFS_ENTRY"' sh "${pactctl[@]}"
+gives "  and keeps the caller's variables" mine env TOKEN=mine "${pactctl[@]}" elect /one printenv TOKEN
+token=$(ctl lock /outer printenv PACTFS_LOCK_ZXID)
+nested=$(ctl lock /outer "${pactctl[@]}" elect /one printenv PACTFS_LOCK_ZXID)
+check "an election under a lock has a token between those of the lock's other holders" \
+    test "$token" -lt "$nested" -a "$nested" -lt "$(ctl lock /outer printenv PACTFS_LOCK_ZXID)"
+check "a lock under an election leaves the entry's path" ctl elect /one "${pactctl[@]}" lock /inner printenv PACTFS_ENTRY
 status_is 7 ctl elect /one sh -c 'exit 7'
 exits 127 "nowhere: No such file" ctl elect /one nowhere
 exits 2 "PATH COMMAND" ctl elect /one
