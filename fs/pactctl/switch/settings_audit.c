@@ -15,6 +15,13 @@ static bool belongs_to_zookeeper(const char *name)
     return !name_begins_with(name, "-D") || name_begins_with(name, "-Djute.") || name_begins_with(name, "-Dznode.");
 }
 
+/* ZooKeeper turns the line NAME of zoo.cfg into the property zookeeper.NAME. Nothing reads a property that has this
+ * prefix twice. */
+static bool has_second_prefix(const char *name)
+{
+    return name_begins_with(name, "zookeeper.");
+}
+
 /* A later release of ZooKeeper may guard access with a setting that the table lacks. */
 static bool may_guard_access(const char *name)
 {
@@ -22,7 +29,7 @@ static bool may_guard_access(const char *name)
     bool may_guard = name_begins_with(name, "ssl.");
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         may_guard |= strcasestr(name, words[i]) != NULL;
-    return may_guard && belongs_to_zookeeper(name);
+    return may_guard && belongs_to_zookeeper(name) && !has_second_prefix(name);
 }
 
 static const char *shown_name(const char *name)
@@ -70,6 +77,10 @@ static void report_unknown(struct switch_run *run, const char *name)
     if (may_guard_access(name))
         findings_add_named(&run->findings, DOUBT, shown,
                            "%s: this setting is unknown, and is not carried over; it may guard access", shown);
+    else if (has_second_prefix(name))
+        findings_add(&run->findings, WARNING,
+                     "%s: ZooKeeper ignores this name, because it adds the prefix itself; it is not carried over",
+                     shown);
     else if (belongs_to_zookeeper(name))
         findings_add(&run->findings, WARNING, "%s: this setting is unknown, and is not carried over", shown);
 }

@@ -123,6 +123,25 @@ check "so is an option of Java" says 1 '(--accept ssl.newer '
 echo 'JVMFLAGS="-Dcom.sun.management.jmxremote.authenticate=false -Dssl.newer=1"' >"$zoo/java.env"
 check "but not a property of another library" is_silent
 
+echo "# names with ZooKeeper's own prefix"
+rm "$zoo/java.env"
+for name in zookeeper.{sasl.client,sessionRequireClientSASLAuth,ssl.keyStore.location,superUser,snapCount}; do
+    cfg_has "clientPort=$port" "$name=secret"
+    check "$name is only a warning" says 0 "warning: $name: ZooKeeper ignores this name"
+done
+check "its value is not shown" not grep secret <(trial 2>&1)
+cfg_has "clientPort=$port" zookeeper.sessionRequireClientSASLAuth=true zookeeper.tickTime=1
+check "such lines are not carried over" result_has '.settings | has("zookeeper-require-auth") or .["zookeeper-timeouts"] == "2-20" | not'
+cfg_has "clientPort=$port" zookeeper.sasl.client=true
+check "a command that accepts the name still passes" says 0 'warning: zookeeper.sasl.client: ' --accept zookeeper.sasl.client
+cfg_has "clientPort=$port" zookeeper.skipACL=no skipACL=yes
+check "the name without the prefix is still refused" says 1 '(--accept skipACL '
+cfg_has "clientPort=$port" zookeeperAuth=1
+check "so is a name that only begins like the prefix" says 1 '(--accept zookeeperAuth '
+cfg_has "clientPort=$port" zookeeper.skipACL=no && echo JVMFLAGS=-Dzookeeper.skipACL=yes >"$zoo/java.env"
+check "and an option of Java, where the prefix counts" says 1 '(--accept skipACL '
+cfg_has "clientPort=$port"
+
 echo "# SASL"
 passwords='org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret";'
 kerberos='com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="/keytab";'
