@@ -59,6 +59,9 @@ enum handover_handle_bit {
     HANDOVER_MAPPED = 1024, /* This bit and the next are those of files/mappings.h. */
     HANDOVER_STOPPED = 2048,
     HANDOVER_WRITE_REFUSED = 4096, /* Its last edit was a write that has failed. */
+    /* Release 1.7.0 ignores the remaining bits. */
+    /* Only fcntl(2) has asked for its turn (ops/turn.h). A turn has no asker, so asker_identity has the lock owner. */
+    HANDOVER_TURN_BY_FCNTL = 8192,
 };
 
 struct handover_handle {

@@ -34,7 +34,7 @@ static const struct {
     [CONTROL_STAT] = {0444, false},    [CONTROL_CHILDREN] = {0644, false}, [CONTROL_QUOTA] = {0644, false},
     [CONTROL_DATA] = {0666, false},    [CONTROL_LOCKS] = {0444, false},    [CONTROL_SESSION] = {0444, true},
     [CONTROL_ENSEMBLE] = {0444, true}, [CONTROL_CALLS] = {0444, true},     [CONTROL_METRICS] = {0444, true},
-    [CONTROL_AT] = {0555, false},      [CONTROL_TXN] = {0666, false},      [CONTROL_TURN] = {0444, false},
+    [CONTROL_AT] = {0555, false},      [CONTROL_TXN] = {0666, false},      [CONTROL_TURN] = {0666, false},
 };
 
 const char *control_name(const struct mount *mount, uint64_t id, enum control kind)

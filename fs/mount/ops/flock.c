@@ -32,7 +32,7 @@ static int refusal(fuse_req_t req, const struct handle *handle, bool exclusive)
         return ERR_SESSION_EXPIRED;
     }
     if (handle->control == CONTROL_TURN)
-        line_log_refusal(mount, handle->id, "it needs flock(2), and not fcntl(2)");
+        line_log_refusal(mount, handle->id, "fcntl(2) must lock the whole file exclusively, in the opening process");
     if (handle->control != CONTROL_NONE && handle->control != CONTROL_DATA)
         return ERR_NOT_SUPPORTED;
     const uint64_t claim = claim_of_lock(mount, handle->id, LOCK_FLOCK);
@@ -271,6 +271,11 @@ void op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct 
     (void)ino;
     if (!handle)
         return;
+    if (handle->control == CONTROL_TURN && turn_accepts_fcntl(handle, req, fi->lock_owner, lock)) {
+        const int operation = lock->l_type == F_UNLCK ? LOCK_UN : LOCK_EX;
+        turn_fcntl(handle, req, fi->lock_owner, sleep ? operation : operation | LOCK_NB);
+        return;
+    }
     struct op_lock op = range_of(handle, fi, lock);
     struct op_unlock range = lock_unlock_of(&op);
     op.wait = sleep;

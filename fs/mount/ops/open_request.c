@@ -462,6 +462,9 @@ static void open_waited(struct call *call)
 void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct opening opening = {.ino = ino, .fi = *fi};
+    /* An exclusive lock of fcntl(2) needs a descriptor for writing. The handle only reads, so each write fails. */
+    if (control_is(ino) && control_kind(ino) == CONTROL_TURN)
+        opening.fi.flags &= ~(O_ACCMODE | O_TRUNC);
     if (control_is(ino) && control_asks(control_kind(ino)) && !open_writes(fi->flags))
         open_asking(req, ino, fi);
     else if (closing_is_due(mount_of(req), ino))

@@ -226,7 +226,7 @@ static void unlock_turn(struct handle *handle, fuse_req_t req)
 /* --- the request --- */
 
 /* Even a call that is refused afterwards hands the entry over, so that the close removes the entry. */
-void turn_flock(struct handle *handle, fuse_req_t req, int operation)
+static void answer_turn(struct handle *handle, fuse_req_t req, int operation)
 {
     const char *reason = NULL;
     const int code = take_entry(handle, req, &reason);
@@ -247,4 +247,37 @@ void turn_flock(struct handle *handle, fuse_req_t req, int operation)
                                         .began_ms = clock_ms(),
                                         .asker = process_of(fuse_req_ctx(req)->pid)});
     handle_unref(handle);
+}
+
+/* The two kinds of lock are independent, so flock(2) cannot unlock a turn for which only fcntl(2) has asked. */
+void turn_flock(struct handle *handle, fuse_req_t req, int operation)
+{
+    if (operation & LOCK_EX)
+        handle_mark(handle, HANDOVER_TURN_BY_FCNTL, false);
+    if ((operation & LOCK_UN) && handle_is_marked(handle, HANDOVER_TURN_BY_FCNTL)) {
+        handle_unlock(handle);
+        reply_code(req, ERR_OK);
+        return;
+    }
+    answer_turn(handle, req, operation);
+}
+
+/* All processes of another pid namespace have the pid 0. Only the lock owner tells such an opener from its child. */
+bool turn_accepts_fcntl(const struct handle *handle, fuse_req_t req, uint64_t lock_owner, const struct flock *lock)
+{
+    if (lock->l_type == F_RDLCK || lock->l_start != 0 || lock->l_len != 0 ||
+        process_of(fuse_req_ctx(req)->pid) != handle->mode.opener)
+        return false;
+    if (handle_is_marked(handle, HANDOVER_TURN_BY_FCNTL))
+        return lock_owner == handle->left->asker_identity;
+    return lock->l_type == F_WRLCK;
+}
+
+void turn_fcntl(struct handle *handle, fuse_req_t req, uint64_t lock_owner, int operation)
+{
+    if (!handle_is_marked(handle, HANDOVER_KEEPS)) {
+        handle->left->asker_identity = lock_owner;
+        handle_mark(handle, HANDOVER_TURN_BY_FCNTL, true);
+    }
+    answer_turn(handle, req, operation);
 }

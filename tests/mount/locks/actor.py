@@ -6,7 +6,9 @@ import fcntl
 import itertools
 import os
 import signal
+import struct
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from fcntl import LOCK_EX, LOCK_NB, LOCK_UN
 
 fifos, mount = sys.argv[1:]
@@ -33,8 +35,8 @@ def take(path, flags=os.O_RDONLY):
     opened.add(turn)
 
 
-def take_turn_of(queue, index=0):
-    take(f'{queue}/{sorted(os.listdir(at(queue)))[index]}/.pact/turn')
+def take_turn_of(queue, index=0, flags=os.O_RDONLY):
+    take(f'{queue}/{sorted(os.listdir(at(queue)))[index]}/.pact/turn', flags)
 
 
 def join(*arguments):
@@ -44,6 +46,25 @@ def join(*arguments):
 
 def lock(how=LOCK_EX):
     fcntl.flock(turn, how)
+
+
+def join_to_write(queue):
+    """Opens the turn as fopen(3) does with the mode "w+"."""
+    make(queue)
+    take(f'{entry}/.pact/turn', os.O_RDWR | os.O_CREAT | os.O_TRUNC)
+
+
+def lockf(how=LOCK_EX, length=0, start=0):
+    fcntl.lockf(turn, how, length, start)
+
+
+def lock_description(kind):
+    fcntl.fcntl(turn, fcntl.F_OFD_SETLKW, struct.pack('hhqqi4x', kind, os.SEEK_SET, 0, 0, 0))
+
+
+def in_thread(function, *arguments):
+    with ThreadPoolExecutor() as pool:
+        return pool.submit(function, *arguments).result()
 
 
 def hold(*arguments):

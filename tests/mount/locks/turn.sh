@@ -1,6 +1,6 @@
 #!/bin/bash
 # The fair lock of docs/reference/locks.md, "The turn of an entry", between separate hosts: the order, the lifetime and the refusals.
-# turn_faults.sh has outages and new workers, and turn_rights.sh has keys, users and containers.
+# turn_fcntl.sh has fcntl(2), turn_faults.sh has outages and new workers, and turn_rights.sh has keys, users and containers.
 # Label: default reloading delays races
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 . "$(dirname "$0")/../support/lib.sh"
@@ -81,10 +81,8 @@ check "the entry may come from a transaction" on a bash -ec 'exec 8<>"$0/.pact/t
 
 echo "# what else fails"
 does a1 'join("modes")'
-check "fcntl(2) is refused" gets a1 ENOTSUP 'fcntl.lockf(turn, fcntl.LOCK_SH)'
 check "a shared lock is refused" gets a1 ENOTSUP 'lock(fcntl.LOCK_SH)'
-check "  and the log says why" logs_refusal a 'not fcntl'
-check "  for both" logs_refusal a 'cannot be shared'
+check "  and the log says why" logs_refusal a 'cannot be shared'
 for row in 'ro EROFS' 'ro,versions ENOLCK'; do
     read -r options error <<<"$row"
     host=${options/,/-}
@@ -111,10 +109,10 @@ does a1 'unlock()'
 on_b true
 check "both calls have kept the place" gets b1 OK 'attempt()'
 check "  ahead of a call that signals restart" still_waits b2
-two_lines='me=$(cat /proc/sys/kernel/random/uuid); mkdir -p "$0/{seq}{owner=$$}-$me" && flock $1 "$0"/*-"$me"/.pact/turn true'
+lasting_owner='me=$(cat /proc/sys/kernel/random/uuid); mkdir -p "$0/{seq}{owner=$$}-$me" && flock $1 "$0"/*-"$me"/.pact/turn true'
 for option in -n '-w 0.1'; do
     check "flock $option fails, and leaves nothing although its script lives" on a timeout 60 sh -c \
-        "! { $two_lines; } && until [ \$(ls \$0 | wc -l) = 2 ]; do sleep 0.02; done" "$a/early" "$option"
+        "! { $lasting_owner; } && until [ \$(ls \$0 | wc -l) = 2 ]; do sleep 0.02; done" "$a/early" "$option"
 done
 does b1 'unlock()'
 check "the restarted call gets its turn" ends_with b2 OK

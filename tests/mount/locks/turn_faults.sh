@@ -49,6 +49,18 @@ for replace in "${replacements[@]}"; do
     done
     check "b2 is the last" ends_with b2 OK
     does b2 'unlock()'
+
+    does a1 "join_to_write('$replace') or lockf()"
+    does a2 "join_to_write('$replace')"
+    begins a2 'lockf()'
+    fork_actor a1 "child-$replace"
+    "$replace" a
+    does "child-$replace" 'lockf(LOCK_UN) or unlock()'
+    check "a turn by fcntl(2) stays, also after a child's unlock" still_waits a2
+    does a1 'lockf(LOCK_UN)'
+    check "  and its holder's unlock frees it" ends_with a2 OK
+    does a2 'lockf(LOCK_UN)'
+    signal_actor "child-$replace" KILL
 done
 
 if needs resent_calls; then
@@ -107,8 +119,44 @@ check "the unlocked entry is removed" eventually has_entries b held 0
 does a1 'unlock()'
 does a2 'unlock()'
 
-echo "# the last release"
-if find_released "$(<"$(dirname "$0")/../../released/last")" && [[ $("$RELEASED/pactfs" --version) == *' 1.6.0' ]]; then
+has_release() { find_released "$1" && [[ $("$RELEASED/pactfs" --version) == *" $2" ]]; } # REVISION NUMBER
+reload_to() { install_program "$1" && reload a; }
+
+echo "# release 1.7.0, which grants no turn to fcntl(2)"
+if has_release 2d653258 1.7.0; then
+    for queue in unlocked closed returned; do
+        actor $queue a
+        does $queue "join_to_write('$queue') or lockf()"
+    done
+    does a2 'join_to_write("unlocked")'
+    begins a2 'lockf()'
+    does b1 'join("unlocked")'
+    begins b1 'lock()'
+    does b2 'join("closed")'
+    begins b2 'lock()'
+    check "1.7.0 takes over" reload_to "$RELEASED"
+    check "a waiter in fcntl(2) fails" ends_with a2 ENOTSUP
+    does a2 'close()'
+    check "a write still fails" gets unlocked EINVAL 'os.write(turn, b"x")'
+    check "the holders keep their turns" still_waits b1 b2
+    does closed 'close()'
+    check "  until the close" ends_with b2 OK
+    does unlocked 'lockf(LOCK_UN)'
+    check "  but not until the unlock" still_waits b1
+    does a3 'hold("flocked")'
+    check "today's program takes over again" reload_to "$PACT_BIN"
+    does unlocked 'close()'
+    check "the close frees the turn that was unlocked meanwhile" ends_with b1 OK
+    check "a turn that has outlasted both reloads ends with its unlock" gets returned False 'lockf(LOCK_UN) or os.path.exists(entry)'
+    check "fcntl(2) does not unlock a turn that 1.7.0 has granted" gets a3 True 'lockf(LOCK_UN) or os.path.exists(entry)'
+    check "  but flock(2) does" gets a3 False 'unlock() or os.path.exists(entry)'
+    for name in b1 b2; do does $name 'unlock()'; done
+else
+    leave_out "release 1.7.0 cannot be built"
+fi
+
+echo "# release 1.6.0, which has no turn"
+if [[ ${PACT_SOAK:-} ]] && has_release d010c0b98c1e 1.6.0; then
     # 1.6.0 crashes when it closes the file of an entry that was gone at the death of a worker.
     for name in a1 a2 a3; do does $name 'close_all()'; done
     does a1 'hold("earlier")'
@@ -116,28 +164,27 @@ if find_released "$(<"$(dirname "$0")/../../released/last")" && [[ $("$RELEASED/
     does a2 'join("earlier")'
     begins a2 'lock()'
     does a3 'make("other")'
-    install_program "$RELEASED"
-    check "1.6.0 takes over" reload a
+    check "1.6.0 takes over" reload_to "$RELEASED"
     check "its waiters fail" ends_with a2 ENOTSUP
     check "it has no turn" gets a3 ENOENT 'take(entry + "/.pact/turn")'
     signal_actor a2 KILL
     signal_actor a1 KILL
     check "it keeps the holder's entry for a child" eventually has_entries b earlier 1
     does a3 'make("earlier")'
-    install_program "$PACT_BIN"
-    check "today's program takes over again" reload a
+    check "today's program takes over again" reload_to "$PACT_BIN"
     does a3 'take(entry + "/.pact/turn")'
     begins a3 'lock()'
     check "an entry that 1.6.0 has made waits" still_waits a3
     does earlier-heir 'unlock()'
     check "  and gets its turn" ends_with a3 OK
 else
-    leave_out "the last release is not 1.6.0, or cannot be built"
+    leave_out "release 1.6.0 is built only with --soak"
 fi
 
 echo "# a lost session"
 boot_far_host c -o session_timeout=6s,outage_wait=2s
-for name in opener waiter idle bystander; do actor $name c; done
+for name in opener waiter idle bystander writer; do actor $name c; done
+does writer 'join_to_write("written") or lockf()'
 does opener 'hold("lost")'
 fork_actor opener heir
 for name in waiter b1; do does $name 'join("lost")' && begins $name 'lock()'; done
@@ -153,12 +200,14 @@ mend_link c
 eventually is_in_state c connected
 check "the process with the descriptor is fenced" gets heir ESTALE 'change()'
 check "its unlock fails" gets heir ESTALE 'unlock()'
+check "a holder by fcntl(2) is fenced" gets writer ESTALE 'change()'
+check "  and its unlock fails" gets writer ESTALE 'lockf(LOCK_UN)'
 check "the waiter is fenced" gets waiter ESTALE 'change()'
 does b1 'unlock()'
 check "other processes can take the lock" gets bystander OK 'hold("lost") or change() or unlock()'
 fork_actor waiter successor
 check "so can a new child of a fenced process" gets successor OK 'hold("lost") or change() or unlock()'
-for name in heir waiter successor idle; do signal_actor $name KILL; done
+for name in heir waiter successor idle writer; do signal_actor $name KILL; done
 
 echo "# a session that is lost after the opener has ended, and the worker has been replaced"
 boot_host d -o session_timeout=6s

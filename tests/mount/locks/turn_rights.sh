@@ -14,7 +14,7 @@ boot_host b -o session_timeout=300s
 actor b1 b
 on b mkdir -m 1777 "$WORK/b/"{team,team/lock,team/other}
 
-# The actor takes turns with another host, in both directions.
+# The actor takes turns with another host, in both directions, and then by fcntl(2).
 takes_turns() { # ACTOR
     does b1 'hold("team/lock")'
     gets "$1" EAGAIN 'join("team/lock") or attempt()' || return
@@ -22,7 +22,9 @@ takes_turns() { # ACTOR
     does b1 'unlock() or close()'
     ends_with "$1" OK && gets b1 EAGAIN 'join("team/lock") or attempt()' || return
     begins b1 'lock()'
-    gets "$1" OK 'close()' && ends_with b1 OK && gets b1 OK 'unlock() or close()'
+    gets "$1" OK 'close()' && ends_with b1 OK || return
+    gets "$1" EAGAIN 'join_to_write("team/lock") or lockf(LOCK_EX | LOCK_NB)' && gets b1 OK 'unlock() or close()' || return
+    gets "$1" False 'lockf() or lockf(LOCK_UN) or close() or os.path.exists(entry)'
 }
 
 echo "# a granted key"
