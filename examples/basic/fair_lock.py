@@ -1,14 +1,38 @@
 #!/usr/bin/python3
 """A fair lock for Python's standard library. Write `with fair_lock(DIRECTORY):` around the work."""
 import contextlib
+import errno
 import fcntl
 import os
+import threading
+import time
 import uuid
 from collections.abc import Iterator
 
 
 class LockLost(OSError):
     """Another process may have got the lock meanwhile."""
+
+
+def _find_entry(directory: str, me: str) -> str:
+    return os.path.join(directory, next((name for name in os.listdir(directory) if name.endswith(me)), me))
+
+
+def _remove_entry(directory: str, me: str) -> None:
+    """Tries again until an outage is over, because the entry blocks all hosts while this process lives."""
+    while True:
+        try:
+            descriptor = os.open(directory, os.O_RDONLY)
+            try:
+                os.fsync(descriptor)  # This shows the entry of a mkdir that has timed out.
+            finally:
+                os.close(descriptor)
+            os.rmdir(_find_entry(directory, me))
+            return
+        except OSError as error:
+            if error.errno not in (errno.ETIMEDOUT, errno.EROFS, errno.EMFILE, errno.ENFILE):
+                return
+            time.sleep(1)
 
 
 @contextlib.contextmanager
@@ -21,10 +45,20 @@ def fair_lock(directory: str) -> Iterator[int]:
             raise LockLost(f'{directory}: the lock may have been lost') from error
 
     me = f'-{os.uname().nodename}-{uuid.uuid4()}'
-    os.makedirs(f'{directory}/{{seq}}{{owner={os.getpid()}}}{me}')
-    mine = next((name for name in os.listdir(directory) if name.endswith(me)), me)
-    with open(f'{directory}/{mine}/.pact/turn', 'rb') as turn:
-        flock(fcntl.LOCK_EX)
+    with contextlib.ExitStack() as files:
+        entered = False
+        try:
+            os.makedirs(f'{directory}/{{seq}}{{owner={os.getpid()}}}{me}')
+            entered = True
+            turn = files.enter_context(open(f'{_find_entry(directory, me)}/.pact/turn', 'rb'))
+            flock(fcntl.LOCK_EX)
+        except BaseException as error:
+            # After EROFS there is certainly no entry, so the attempts of a long outage start no threads.
+            if entered or not isinstance(error, OSError) or error.errno != errno.EROFS:
+                remover = threading.Thread(target=_remove_entry, args=(os.path.abspath(directory), me), daemon=True)
+                remover.start()
+                remover.join(timeout=1)
+            raise
         try:
             yield turn.fileno()
         finally:
