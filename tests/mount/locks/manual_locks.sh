@@ -13,10 +13,7 @@ cd "$WORK" || exit 1
 shopt -s nullglob
 
 cp "$root"/examples/basic/{fair-lock,fair_lock.py} .
-{
-    echo 'queue=$1 && shift'
-    example locks.md '$ lock=' | sed -n 's,=/mnt/pact/locks/backup,=$queue,; s/ echo .*/ "$@"/; s/^\$ //p'
-} >two-lines
+example locks.md '$ fair()' | sed -n 's,/mnt/pact/locks/backup echo .*,"$@",; s/^\$ //p' >two-lines
 {
     echo 'import subprocess, sys'
     example locks.md 'import fair_lock' | sed "s,'/mnt/pact/locks/backup',sys.argv[1],; s/print(.*/subprocess.run(sys.argv[2:], check=True)/"

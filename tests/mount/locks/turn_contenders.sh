@@ -1,6 +1,7 @@
 #!/bin/bash
-# The fair lock shares its directory with other locks: the recipe, the two examples of release 1.6.0 (listing/), Curator's mutex and
-# kazoo's lock. In each queue, all contenders run until each has had five jobs, and no two jobs may overlap.
+# The fair lock shares its directory between all languages of docs/locks.md, and with other locks: the recipe, the two examples of
+# release 1.6.0 (listing/), Curator's mutex and kazoo's lock. In each queue, all contenders run until each has had five jobs, and
+# no two jobs may overlap.
 # Label: reloading
 # shellcheck disable=SC2016  # The inner shells expand these variables.
 . "$(dirname "$0")/../support/lib.sh"
@@ -46,12 +47,29 @@ cat >beside_kazoo <<END
 lock=\$1 me=\$(cat /proc/sys/kernel/random/uuid) && shift
 mkdir "\$lock/$name" && flock "\$lock/\$me"*/.pact/turn "\$@"
 END
+example locks.md '$ fair()' | sed -n 's,/mnt/pact/locks/backup echo .*,"$@",; s/^\$ //p' >manual
+# In Java and Go, the job takes the place of the line that prints.
+sed 's/System.out.println(.*/status = new ProcessBuilder(java.util.List.of(args).subList(1, args.length)).inheritIO().start().waitFor();/
+    s/^public class .*/& static int status;/; s/^        }$/& System.exit(status);/' "$examples/FairLock.java" >FairLock.java
+sed 's/fmt.Println(.*/defer check("job", exec.Command(os.Args[2], os.Args[3:]...).Run())/; s,"os"$,&; "os/exec",' \
+    "$examples/fair_lock.go" >fair_lock.go
+call=$(grep -o "spawnSync('flock'[^\`]*" "$here/../../../docs/locks.md") || fail "the page has no call for Node"
+cat >with_lock.js <<END
+const fs = require('fs'), {spawnSync} = require('child_process'), [directory, command, ...words] = process.argv.slice(2);
+for (let status = 0; status === 0;) {
+    const me = '-' + require('crypto').randomUUID();
+    fs.mkdirSync(directory + '/{seq}{owner=' + process.pid + '}' + me);
+    const fd = fs.openSync(directory + '/' + fs.readdirSync(directory).find(name => name.endsWith(me)) + '/.pact/turn');
+    status = $call.status || spawnSync(command, words).status;
+    fs.closeSync(fd);
+}
+END
 AGAIN=(sh -c 'while "$@"; do :; done' sh)
 
 zookeeper=127.0.0.1:$(free_ports 1)
 start_pactd --zookeeper "$zookeeper"
 for host in a b; do boot_host $host -o session_timeout=300s; done
-on a mkdir -m 777 "$WORK"/a/{listing,curator,kazoo}
+on a mkdir -m 777 "$WORK"/a/{languages,listing,curator,kazoo}
 on b sync "$WORK/b"
 
 declare -A contenders=()
@@ -75,6 +93,31 @@ contend_by_turn() {
     contend a shell "${AGAIN[@]}" "$examples/fair-lock" "$WORK/a/$queue"
     contend b python /usr/bin/python3 -B with_lock.py "$examples" "$WORK/b/$queue"
 }
+
+queue=languages
+java=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
+go=(env -u GOROOT GOCACHE="$WORK/go-cache" GOPATH="$WORK/go" GOFLAGS= GOENV=off go)
+holds_lock() { [[ $(on a "$@" "$WORK/a/new/$RANDOM") == 'I hold the lock' ]]; }
+reports_loss() { # TEXT PROGRAM...
+    local said
+    ! said=$(on a "${@:2}" "$WORK/a/lost" sh -c 'rmdir "$0"/0*' "$WORK/a/lost" 2>&1) && grep "$1" <<<"$said"
+}
+if installed javac; then
+    check "FairLock.java holds the lock" holds_lock "${java[@]}" "$examples/FairLock.java"
+    check "  and compiles with a job" javac -Xlint:all -Werror FairLock.java
+    check "  and reports a lost lock" reports_loss 'Stale file handle' "${java[@]}" -cp . FairLock
+fi
+if installed go; then
+    check "fair_lock.go holds the lock" holds_lock "${go[@]}" run "$examples/fair_lock.go"
+    check "  and compiles with a job" "${go[@]}" build fair_lock.go
+    check "  and reports a lost lock" reports_loss 'the lock may have been lost' ./fair_lock
+fi
+contend_by_turn
+contend b manual "${AGAIN[@]}" sh manual "$WORK/b/$queue"
+[[ ! -e FairLock.class ]] || contend a java "${AGAIN[@]}" "${java[@]}" -cp . FairLock "$WORK/a/$queue"
+[[ ! -e fair_lock ]] || contend b go "${AGAIN[@]}" ./fair_lock "$WORK/b/$queue"
+! installed node || contend a node node with_lock.js "$WORK/a/$queue"
+judge
 
 queue=listing
 contend_by_turn
