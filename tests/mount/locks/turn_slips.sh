@@ -42,14 +42,15 @@ for shell in bash dash; do
     check "the directory may have a space and a star" has_status 0 'fair "$lock/../$$ *" true'
     check "the lock can be nested in another" has_status 0 'fair "$lock" flock "$lock.file" true'
     rm -f go
-    check "a job can start a daemon" has_status 0 \
-        'fair "$lock" sh -c '\''(until [ -e go ]; do sleep 0.05; done; mkdir "$0.daemon") 3<&- &'\'' "$lock"'
+    types "${text/flock/flock -o}"
+    check "with -o, a job can start a daemon" has_status 0 \
+        'fair "$lock" sh -c '\''(until [ -e go ]; do sleep 0.05; done; mkdir "$0.daemon") &'\'' "$lock"'
     check "  which does not keep the lock" is_free
     touch go
     check "  and is not fenced" eventually on a test -d "$WORK/a/$shell.daemon"
 
     does other "hold('$shell')"
-    types 'fair "$lock" touch "$lock.1" & first=$!' 'fair "$lock" touch "$lock.2" & second=$!'
+    types "$text" 'fair "$lock" touch "$lock.1" & first=$!' 'fair "$lock" touch "$lock.2" & second=$!'
     check "two starts with & wait" eventually has_entries b $shell 3
     does other 'unlock() or close()'
     check "  and both jobs run" has_status 0 'wait $first && wait $second && ls "$lock.1" "$lock.2"'
