@@ -9,6 +9,7 @@
 #include "fs/pactctl/apply/directory.h"
 #include "fs/pactctl/apply/ignored.h"
 #include "fs/pactctl/apply/plan.h"
+#include "fs/pactctl/apply/temporary_files.h"
 #include "fs/pactctl/apply/undo.h"
 #include "fs/pactctl/apply/versions.h"
 #include "fs/pactctl/archive/losses.h"
@@ -314,6 +315,17 @@ static void warn_of_kept_change(struct apply_job *job)
              zxid, zxid);
 }
 
+/* A backup has no history. The search takes time, so it follows the change and does not let the plan grow old. */
+static void note_temporary_files(const struct apply_job *job)
+{
+    const uint64_t last = job->undo.count > 0 ? job->undo.zxids[job->undo.count - 1] : job->before;
+    if (job->wanted_zxid != 0)
+        temporary_files_note(
+            job->tool,
+            &(struct reverted_tree){job->path, &job->wanted, job->wanted_zxid, number_max(last, job->wanted_zxid)},
+            &job->plan);
+}
+
 /* With -n, the plan is shown even if the command would refuse it. */
 static int carry_out_job(struct apply_job *job)
 {
@@ -337,6 +349,8 @@ static int carry_out_job(struct apply_job *job)
         code = send_job_plan(job);
     if (code == EXIT_DONE && job->sending.transactions > 1 && job->directory != NULL)
         code = check_steps(job);
+    if (code == EXIT_DONE)
+        note_temporary_files(job);
     char *undo = job->sending.transactions > 0 ? undo_command(job, &given) : NULL;
     if (code == EXIT_DONE && !job->sending.only_checks)
         code = print_outcome(job, undo);

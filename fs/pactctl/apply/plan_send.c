@@ -1,6 +1,7 @@
 /* Turns a plan into operations, and sends those as one transaction or in steps. */
 #include "fs/pactctl/apply/plan.h"
 
+#include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/explain.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
@@ -340,8 +341,19 @@ static int check_operations(const struct operations *ops, bool in_steps)
     return EXIT_DONE;
 }
 
-static const char *reason_of_refusal(struct tool *tool, const char *path, int code)
+/* A new name does not exist yet, so what is missing is something that the name needs. */
+static const char *what_is_missing(struct tool *tool, const struct request *op)
 {
+    struct node_stat stat;
+    if (op->kind == OP_LINK && ask_stat(tool, parent_of(op->link.at), &stat) == ERR_OK && stat.kind == KIND_DIRECTORY)
+        return "the other name of this hard link is missing";
+    return "the directory above is missing, or is no directory";
+}
+
+static const char *reason_of_refusal(struct tool *tool, const char *path, const struct request *op, int code)
+{
+    if ((op->kind == OP_CREATE || op->kind == OP_LINK) && (code == ERR_NO_NODE || code == ERR_NOT_DIR))
+        return what_is_missing(tool, op);
     switch (code) {
     case ERR_BAD_VERSION:
     case ERR_BASE_CHANGED:
@@ -377,7 +389,8 @@ static int send_step(struct tool *tool, const struct operations *ops, size_t fir
     if (result.code == ERR_BAD_VERSION && ops->list[failed].kind == OP_CHECK && ops->list[failed].check.since_zxid != 0)
         return PLAN_OUTDATED;
     if (result.code != ERR_OK)
-        return fail("%s: %s; %s", path, reason_of_refusal(tool, path, result.code), plan_outcome(sending));
+        return fail("%s: %s; %s", path, reason_of_refusal(tool, path, &ops->list[failed], result.code),
+                    plan_outcome(sending));
     char *earlier = sending->zxids;
     sending->zxids =
         mem_format("%s%s0x%" PRIx64, earlier != NULL ? earlier : "", earlier != NULL ? "," : "", result.zxid);

@@ -95,8 +95,27 @@ static bool lies_below(const char *path, const char *directory)
     return strncmp(path, directory, strlen(directory)) == 0 && path[strlen(directory)] == '/';
 }
 
+/* Fails if the item needs a directory that is missing, and that the undoing does not bring back. */
+static int check_parent(struct touched_path *paths, const struct plan_sides *present, const struct plan_item *item)
+{
+    int error;
+    if (strcmp(item->path, present->path) == 0 || (item->action != PLAN_CREATE && item->action != PLAN_LINK))
+        return EXIT_DONE;
+    char *parent = mem_copy(item->path, (size_t)(strrchr(item->path, '/') - item->path));
+    const struct touched_path *touched = find_touched(paths, parent);
+    const bool returns = touched != NULL && (touched->authors & BY_CHANGE);
+    const bool exists = present->top != NULL && find_node(present->state, parent, &error) != NULL;
+    const int code = returns || exists
+                         ? EXIT_DONE
+                         : fail("%s: the directory %s is missing; nothing was changed. Undo its removal or "
+                                "rename first, or create it with pactctl mkdir -p",
+                                item->path, parent);
+    free(parent);
+    return code;
+}
+
 /* The deletion of a directory follows those of its content, so the last spared name shows whether any content stays. */
-static int keep_own_items(struct touched_path *paths, struct plan *plan)
+static int keep_own_items(struct touched_path *paths, const struct plan_sides *present, struct plan *plan)
 {
     char *spared = mem_text("");
     size_t count = 0;
@@ -109,6 +128,8 @@ static int keep_own_items(struct touched_path *paths, struct plan *plan)
             spared = item.path;
             continue;
         }
+        if (code == EXIT_DONE)
+            code = check_parent(paths, present, &item);
         const bool holds_more = item.action == PLAN_DELETE && lies_below(spared, item.path);
         if (code == EXIT_DONE && (holds_more || (touched->authors & BY_OTHERS)))
             code = fail("%s: somebody has changed this znode since; nothing was changed. Undo the later change first; "
@@ -137,7 +158,7 @@ int undo_narrow(struct tool *tool, const struct undo *undo, const struct plan_si
         fail("warning: zxid 0x%" PRIx64 " has changed nothing in %s; pactctl log -r lists the changes there",
              undo->zxids[0], present->path);
     if (code == EXIT_DONE)
-        code = keep_own_items(paths, plan);
+        code = keep_own_items(paths, present, plan);
     plan->condition.since_zxid = 0; /* Each item guards its own znode, and no other znode matters. */
     struct touched_path *next = paths;
     HASH_CLEAR(hh, paths);

@@ -16,7 +16,8 @@ struct undo {
 /* Reads [CLUSTER:]ZXID[,ZXID…] into a struct undo. */
 bool undo_parse(const char *text, void *undo);
 /* Takes the plan from the present state to that before the first transaction. Keeps only the items that invert the
- * transactions, and fails if somebody has changed such a znode since. It closes the tool's connection. */
+ * transactions, and fails if somebody has changed such a znode since, or if its directory is missing. It closes the
+ * tool's connection. */
 int undo_narrow(struct tool *tool, const struct undo *undo, const struct plan_sides *present, struct plan *plan);
 
 #endif
