@@ -183,10 +183,10 @@ add_executable(pactd_planted mount/zookeeper/planted/plant.c ${pactd_sources} ${
 target_compile_definitions(pactd_planted PRIVATE PACT_PLANT)
 target_link_libraries(pactd_planted PRIVATE pact_zk_sasl pact_runtime_http pact_replica)
 
-# pactd and pactctl with two bugs that all replicas share, in the directory buggy, for mount/operations/fail_alike.sh.
+# pactd and pactctl with bugs that all replicas share, in the directory buggy, for mount/operations/fail_alike.sh.
 add_library(pact_bugs OBJECT mount/operations/buggy/bugs.c)
-target_link_libraries(pact_bugs PUBLIC pact_load)
-target_link_options(pact_bugs INTERFACE LINKER:--wrap=state_apply,--wrap=record_read_node)
+target_link_libraries(pact_bugs PUBLIC pact_zk_convert)
+target_link_options(pact_bugs INTERFACE LINKER:--wrap=state_apply,--wrap=record_read_node,--wrap=snapshot_read,--wrap=convert_find)
 foreach(program pactd pactctl)
   add_executable(${program}_buggy $<TARGET_OBJECTS:${program}>)
   get_target_property(libraries ${program} LINK_LIBRARIES)

@@ -30,12 +30,14 @@ int store_write_snapshot(struct store *store, struct snapshot_cursor *cursor)
     int code = snapshot_writer_begin(store, snapshot_zxid(cursor), &writer);
     if (code != ERR_OK)
         goto out;
+    crash_report_set_snapshot(true);
     while (code == ERR_OK && (len = snapshot_read(cursor, slice, SLICE_BYTES)) > 0)
         code = store_snapshot_add(writer, loader, slice, len);
     if (code == ERR_OK)
         code = store_snapshot_commit(writer, loader);
     else
         snapshot_writer_abort(writer);
+    crash_report_set_snapshot(false);
     if (code == ERR_OK)
         code = store_snapshot_done(store, snapshot_zxid(cursor));
 out:

@@ -64,7 +64,9 @@ static int load_newest_snapshot(struct reading *reading)
                              reading->before);
         if (code != ERR_OK)
             return store_failed(reading, code);
+        crash_report_set_snapshot(true);
         code = load_stored_snapshot(reader, &reading->state);
+        crash_report_set_snapshot(false);
         snapshot_reader_close(reader);
     } while (code == ERR_CORRUPT);
     if (code == ERR_BAD_FORMAT)

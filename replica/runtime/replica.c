@@ -12,6 +12,7 @@
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 #include "proto/os/descriptors.h"
+#include "proto/os/log_queue.h"
 #include "proto/os/priority.h"
 #include "replica/backup/switch_journal.h"
 #include "replica/runtime/ensemble/compare.h"
@@ -475,8 +476,21 @@ int replica_run(struct replica *replica)
     return replica_end(replica);
 }
 
+void replica_explain_hang(void)
+{
+    const struct current_entry entry = crash_report_current_entry();
+    if (!entry.is_hanging)
+        return;
+    log_queue_bypass();
+    report(REPORT_WARN,
+           "the replica is told to stop, but has been in the entry at zxid 0x%" PRIx64 " for %" PRIu64
+           " ms. If that entry never ends, " SEE_ALL_FAIL_ALIKE,
+           entry.zxid, entry.elapsed_ms);
+}
+
 void replica_stop(struct replica *replica)
 {
+    replica_explain_hang();
     uv_async_send(&replica->stop);
 }
 

@@ -22,6 +22,9 @@ int replica_run(struct replica *replica);
 int replica_begin(struct replica *replica);
 int replica_end(struct replica *replica);
 void replica_stop(struct replica *replica); /* from any thread or a signal handler */
+/* Logs the entry in which this process's replica hangs, if there is one. replica_stop does so too. A signal handler may
+ * call it, also during replica_open. */
+void replica_explain_hang(void);
 void replica_free(struct replica *replica); /* after replica_run has returned */
 
 #endif

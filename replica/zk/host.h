@@ -57,6 +57,11 @@ struct zk_host {
     void (*status)(void *arg, struct words_figures *figures);
     /* Writes a line to the log. */
     void (*tell)(void *arg, enum zk_news news, const char *text);
+    /*
+     * Names the client and the path of the request that the port begins to answer, for the report of a crash. A call
+     * with a `client` of NULL follows the answer, and both texts are borrowed until then. This callback may be NULL.
+     */
+    void (*answering)(const char *client, struct bytes path);
     /* Asks the host to call zk_port_run soon. */
     void (*wake)(void *arg);
 };

@@ -253,9 +253,12 @@ static void send_again(struct zk_queue *queue)
 
 static void answer_item(struct zk_queue *queue, const struct zk_item *item)
 {
+    const struct zk_host *host = queue->common->host;
     struct call call;
     const enum zk_error decoded = begin_call(queue, item, &call);
     enum zk_error error = item->error;
+    if (host->answering)
+        host->answering(queue->peer, decoded == ZK_OK ? convert_jute(call.request.path) : (struct bytes){0});
     if (error == ZK_OK) {
         error = decoded != ZK_OK || brings_credentials(item) ? decoded : item->opcode->handle(&call);
         refusal_log_call(&call, -1, error);
@@ -273,6 +276,8 @@ static void answer_item(struct zk_queue *queue, const struct zk_item *item)
     queue->ended |= item->is_last;
     if (call.scratch->capacity > SCRATCH_KEPT_BYTES)
         output_free(call.scratch);
+    if (host->answering)
+        host->answering(NULL, (struct bytes){0});
 }
 
 static bool lacks_room(const struct zk_queue *queue, const struct zk_item *item)

@@ -94,6 +94,38 @@ static void only_a_crash_in_an_entry_names_it(void **state)
     assert_null(strstr(text, "zxid"));
 }
 
+static void abort_in_entry_after_other_work(void)
+{
+    crash_report_set_zxid(0x300000005);
+    crash_report_set_read("10.0.0.1:4000", bytes_of_text("/read"));
+    crash_report_set_read(NULL, (struct bytes){0});
+    crash_report_set_snapshot(true);
+    crash_report_set_snapshot(false);
+    errno = 0;
+    abort();
+}
+
+static void abort_in_read_of_long_path(void)
+{
+    static char path[LOG_BYTES];
+    memset(path, '/', sizeof path);
+    crash_report_set_zxid(0x300000005);
+    crash_report_set_read("10.0.0.1:4000", (struct bytes){path, sizeof path});
+    errno = 0;
+    abort();
+}
+
+static void a_read_within_an_entry_is_the_cause_until_it_ends(void **state)
+{
+    (void)state;
+    char text[LOG_BYTES];
+    expect_crash(abort_in_read_of_long_path, SIGABRT, text);
+    assert_non_null(strstr(text, "/ by the ZooKeeper client 10.0.0.1:4000."));
+    assert_null(strstr(text, "zxid"));
+    expect_crash(abort_in_entry_after_other_work, SIGABRT, text);
+    assert_non_null(strstr(text, ZXID_LINE));
+}
+
 static void overflow_stack_in_entry(void)
 {
     static void (*volatile again)(void) = overflow_stack_in_entry;
@@ -125,6 +157,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_last_line_needs_no_memory),
                                        cmocka_unit_test(only_a_crash_in_an_entry_names_it),
+                                       cmocka_unit_test(a_read_within_an_entry_is_the_cause_until_it_ends),
                                        cmocka_unit_test(an_endless_recursion_names_the_entry)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

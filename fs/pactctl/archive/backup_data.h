@@ -4,9 +4,9 @@
 
 #include "replica/state/state.h"
 
-/* Builds the directory's state, without the entries from the zxid `before` on; 0 leaves out none. Changes nothing in
- * the directory, and checks that a backup of the state would load. Returns an exit code, after a message unless that is
- * EXIT_DONE. The caller then frees *state. */
+/* Builds the directory's state, without the entries from the zxid `before` on; 0 leaves out none. Warns of the
+ * entries that it leaves out. Changes nothing in the directory, and checks that a backup of the state would load.
+ * Returns an exit code, after a message unless that is EXIT_DONE. The caller then frees *state. */
 int backup_data_read(const char *directory, uint64_t before, struct state **state);
 
 #endif

@@ -109,11 +109,13 @@ static void work(uv_work_t *request)
 {
     struct checkpoint *checkpoint = request->data;
     audit_keep_write(CONTAINER_OF(checkpoint, struct replica, history.checkpoint));
+    crash_report_set_snapshot(true);
     if (checkpoint->slice_len == 0)
         checkpoint->code = store_snapshot_commit(checkpoint->writer, checkpoint->loader);
     else
         checkpoint->code =
             store_snapshot_add(checkpoint->writer, checkpoint->loader, checkpoint->slice, checkpoint->slice_len);
+    crash_report_set_snapshot(false);
     uv_sem_post(&checkpoint->written);
 }
 
@@ -149,7 +151,9 @@ static void worked(uv_work_t *request, int status)
 static void next_slice(struct replica *replica)
 {
     struct checkpoint *checkpoint = &replica->history.checkpoint;
+    crash_report_set_snapshot(true);
     checkpoint->slice_len = snapshot_read(checkpoint->cursor, checkpoint->slice, SLICE_BYTES);
+    crash_report_set_snapshot(false);
     checkpoint->read_bytes += checkpoint->slice_len;
     checkpoint->work.data = checkpoint;
     assert(checkpoint->slice_state == SLICE_NONE);
@@ -196,7 +200,9 @@ void checkpoint_tick(struct replica *replica, uint64_t now_ms)
     struct checkpoint *checkpoint = &replica->history.checkpoint;
     if (!wanted(replica, now_ms))
         return;
+    crash_report_set_snapshot(true);
     checkpoint->cursor = snapshot_begin(replica->state);
+    crash_report_set_snapshot(false);
     if (!checkpoint->cursor)
         return; /* all cursors are in use; one is kept free, so this does not last */
     checkpoint->begun_ms = now_ms;

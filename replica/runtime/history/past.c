@@ -104,8 +104,10 @@ static void begin_cut_page(struct past *past)
 
 static int load_slice(struct past *past)
 {
+    crash_report_set_snapshot(true);
     const int code =
         past->excerpt ? excerpt_load(past->excerpt, (struct bytes){past->slice, past->slice_len}) : load_whole(past);
+    crash_report_set_snapshot(false);
     if (past->slice_len > 0 || code != ERR_OK)
         return code;
     past->phase = APPLYING;

@@ -125,7 +125,9 @@ void restore_read(const struct replica *replica, const char *path, struct restor
         return;
     }
     restore->path = mem_text(path);
+    crash_report_set_snapshot(true);
     restore->code = read_state(path, &restore->state, restore->text, sizeof restore->text);
+    crash_report_set_snapshot(false);
 }
 
 int restore_check(const struct restore *restore, char *text, size_t text_len)

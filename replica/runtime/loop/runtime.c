@@ -7,7 +7,10 @@
 #include <string.h>
 #include <time.h>
 
-enum { DENIED_MS = 10000 }; /* Denials are reported at most this often. */
+#include "proto/base/number.h"
+
+enum { DENIED_MS = 10000 };       /* Denials are reported at most this often. */
+enum { PATH_LOGGED_BYTES = 512 }; /* A longer path would push the client's address out of the line. */
 
 /* --- time --- */
 
@@ -87,7 +90,15 @@ void replica_explain_crash(struct crash crash)
     if (crash.lacks_memory)
         report(REPORT_ERROR, "out of memory: the replica ends. Give it more memory before it starts again; "
                              "see MEMORY in pactfs-operations(7)");
-    if (crash.zxid != 0)
+    if (crash.client != NULL)
+        report(REPORT_ERROR,
+               "the replica has crashed in a read%s%.*s by the ZooKeeper client %s. If that happens "
+               "again, " SEE_ALL_FAIL_ALIKE,
+               crash.path.len > 0 ? " of " : "", (int)number_min(crash.path.len, PATH_LOGGED_BYTES),
+               crash.path.len > 0 ? (const char *)crash.path.at : "", crash.client);
+    else if (crash.in_snapshot)
+        report(REPORT_ERROR, "the replica has crashed in a snapshot. If that happens again, " SEE_ALL_FAIL_ALIKE);
+    else if (crash.zxid != 0)
         report(REPORT_ERROR,
                "the replica has crashed in the entry at zxid 0x%" PRIx64 ". If that happens again, " SEE_ALL_FAIL_ALIKE,
                crash.zxid);

@@ -209,7 +209,9 @@ static int read_chunk(struct replica *replica, struct stream *stream, size_t *le
 {
     if (stream->stored)
         return snapshot_reader_next(stream->stored, replica->scratch, STREAM_CHUNK_BYTES, len);
+    crash_report_set_snapshot(true);
     *len = snapshot_read(stream->cursor, replica->scratch, STREAM_CHUNK_BYTES);
+    crash_report_set_snapshot(false);
     return ERR_OK;
 }
 

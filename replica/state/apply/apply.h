@@ -13,6 +13,11 @@ void state_apply(struct state *state, const struct entry *entry, struct result *
  * is false for a request that cannot be tried, such as a lock. The state is the same afterwards. */
 bool state_predict(struct state *state, uint64_t session, const struct request *request, struct op_result *result);
 
+/* Gives a copy of an entry's drafted request (request_fields.h) the paths from its session's draft, and applies
+ * nothing. Returns ERR_OK or the error that the draft would give. The copy borrows from *rest, which the caller frees.
+ */
+int state_peek_draft(const struct state *state, uint64_t session, struct request *copy, uint8_t **rest);
+
 /* Whether a request is well formed by itself: limits, names, enums, nesting. ERR_OK or the error apply would give.
  * Mounts and replicas call it before a request takes a number. */
 int request_check(const struct request *request);

@@ -129,6 +129,17 @@ static int open_draft(struct apply *apply, const struct draft *draft, const stru
     return data_edit(draft->data, &(struct edit){.kind = EDIT_TRUNCATE, .offset = body_len}, 1, &apply->body);
 }
 
+int state_peek_draft(const struct state *state, uint64_t session, struct request *copy, uint8_t **rest)
+{
+    const struct session *sender = session_find(state, session);
+    struct apply apply = {0};
+    int code = sender != NULL && sender->draft != NULL ? open_draft(&apply, sender->draft, copy, rest) : ERR_INVALID;
+    if (code == ERR_OK)
+        code = fill_request(copy, (struct bytes){*rest, copy->drafted}, data_size(apply.body));
+    data_unref(apply.body);
+    return code;
+}
+
 static void note_body(const struct apply *apply, struct touches *touches)
 {
     touches->body.session = apply->entry->session;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# "All replicas fail alike" in damage.md brings back every acknowledged write. Three replicas and pactctl have the two bugs of
+# "All replicas fail alike" in damage.md brings back every acknowledged write. Three replicas and pactctl meet two bugs of
 # buggy/bugs.c: an entry that aborts, and a znode that the loader refuses.
 # Label: unsanitized
 # shellcheck source=tests/mount/operations/procedures.common
@@ -30,6 +30,8 @@ restore_the_highest() {
     page_says 'the backup with the highest zxid on all members'
     for host in 1 2 3; do check "host $host gets the backup" on $host "pactctl restore --force ${highest#* }"; done
     start 1 2 3
+    page_says 'moves the old files to'
+    check "the old log is kept" compgen -G "$(data 1)/former-*/log-*"
     check "the restored cluster is well" eventually ctl health --strict
     check "it has all $(wc -l <"$WORK/acknowledged") acknowledged writes" has_all_writes
     rm "$WORK"/backup/host-?

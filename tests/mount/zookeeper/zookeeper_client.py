@@ -256,6 +256,14 @@ class Client:
 
     def end_creates(self): return str(sum(self.reply(xid)[0] == 0 for xid in self.begun))
 
+    def create_and_get(self, created, read):
+        """The read arrives together with the write, so the server answers it while it applies the write's entry."""
+        self.socket.sendall(data(number(self.xid + 1) + number(OPS['create']) + text(created) + text('') + OPEN + number(0)) +
+                            data(number(self.xid + 2) + number(OPS['get']) + text(read) + b'\0'))
+        self.xid += 2
+        self.reply(self.xid - 1)
+        return self.reply(self.xid)[1].text()
+
     def get_many(self, path, count):
         """Reads a znode many times in one multiRead, and returns the size of the reply in MiB."""
         return str(len(self.multi(MULTI_READ, [(OPS['get'], text(path) + b'\0')] * int(count)).frame) >> 20)
