@@ -2,8 +2,7 @@
 #ifndef PACT_LEFT_OUT_H
 #define PACT_LEFT_OUT_H
 
-#include "replica/state/state.h"
-#include "replica/store/store.h"
+#include "replica/backup/stored_state.h"
 
 /* Prints how many entries the log has after the state, and the request and the author of the first one. No entry is
  * applied, so the function also works for an entry that crashes. */

@@ -16,12 +16,12 @@ zk_port=$(free_ports 1)
 
 start() { start_pactd --zookeeper "$zk_port" --snapshot-every 100 && eventually ctl health; }
 start_anew() { rm -rf "$DATA" && start; }
-launch() { "$BUGGY/pactd" --id 1 --data "$DATA" --ensemble "1=127.0.0.1:0:$PORT" "$@" 2>pactd.log & PACTD_PID=$!; }
+launch() { "$BUGGY/pactd" --id 1 --data "$DATA" --ensemble "1=127.0.0.1:0:$PORT" 2>pactd.log & PACTD_PID=$!; }
 await_end() { eventually has_exited "$PACTD_PID" && wait "$PACTD_PID"; } 2>/dev/null
-write_much() { for _ in {1..10}; do ctl set /busy "$(printf '%100000d' 1)" || return; done; }
+write_much() { for _ in {1..10}; do ctl set /busy x || return; done; }
 has_snapshot_since() { write_much && (($(ctl -j status | jq .snapshot_zxid) >= $1)); }
 await_snapshot() { ctl create /busy x >/dev/null && eventually has_snapshot_since "$(ctl -j stat /busy | jq .czxid)"; }
-write_breaks() { [[ $(zk "$1" set_large "/$1" 500000) == broken* ]]; }
+write_breaks() { [[ $(zk "$1" set_many "/$1" 100) == broken* ]]; }
 blames_nothing() { ! grep -E 'has crashed|told to stop' "$@"; }
 reports_only() { # CHECK PATTERN
     await_end

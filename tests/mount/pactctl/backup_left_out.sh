@@ -37,7 +37,7 @@ last=$(printf %#x "$(ctl -j backup --data "$DATA" whole 2>whole.err | jq .zxid)"
 
 echo "# the first entry"
 first_is mkdir "creates /app/sub; $PROCESS=mkdir"
-check "all entries are counted" grep -E "warning: .* out $((last - ${ZXID[mkdir]} + 1)) entries, up to zxid $last .*acknowledged" out
+check "all entries are counted" grep -E "warning: .* out $((last - ZXID[mkdir] + 1)) entries, up to zxid $last .*acknowledged" out
 first_is append "changes /app/sub/config.*; $PROCESS="
 first_is rename "renames /app/sub/config.*; $PROCESS=mv"
 first_is chmod "changes /app/moved.*; $PROCESS=chmod"
@@ -49,7 +49,7 @@ first_is client 'creates /client; its author is host=zk 127.0.0.1:[0-9]+ session
 status_is 0 ctl backup --data "$DATA" --before "$last" cut
 check "a single entry gets the warning too" grep -F 'leaves out 1 entry,' out
 is_described() { ctl backup --data "$DATA" --before "$1" cut 2>err && grep 'its author is' err; }
-all_are_described() { for ((zxid = 0x100000002; zxid <= last; zxid++)); do is_described $zxid || return; done; }
+all_are_described() { for ((zxid = 0x100000002; zxid <= last; zxid++)); do is_described "$zxid" || return; done; }
 check "each entry of the log has a description" all_are_described
 
 echo "# the output"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # revert names a temporary file that it brings back, and a missing directory that it needs. The checks that begin with "ordinary"
 # show that other reverts get no note and no refusal.
+# shellcheck disable=SC2016 # The mistakes are commands for eval.
 # shellcheck source=tests/mount/support/pactctl.common
 . "$(dirname "$0")/../support/pactctl.common"
 installed jq || skip
@@ -79,19 +80,16 @@ exits 1 "$top/sub/deep: the directory above is missing, or is no directory" ctl 
 mistake 'rm twin && rm config' 'ln config twin'
 exits 1 "$top/twin: the other name of this hard link is missing" ctl revert --undo "$(first_of deleted)" "$top"
 
+is_accepted() { # COMMANDS [PATH]
+    mistake "$1"
+    check "ordinary: --undo of $1 in ${2:-its directory} works" undoes_quietly --undo "$(zxids_of . | paste -sd,)" "${2:-$top}"
+}
+
 echo "# a directory that exists or returns"
-mistake 'rm sub/deep'
-check "ordinary: a file returns to its directory" undoes_quietly --undo "$(first_of deleted)" "$top"
-mistake 'rm sub/deep'
-check "ordinary: also in a revert of the root" undoes_quietly --undo "$(first_of deleted)" /
-mistake 'rm -r sub'
-check "ordinary: a file returns with its directory" undoes_quietly --undo "$(zxids_of deleted | paste -sd,)" "$top"
-mistake 'rm -r "$PWD"'
-check "ordinary: and with the top" undoes_quietly --undo "$(zxids_of deleted | paste -sd,)" "$top"
-mistake 'rm -r "$PWD"'
-check "ordinary: the top returns to the root" undoes_quietly --undo "$(zxids_of deleted | paste -sd,)" /
-mistake 'mv sub moved'
-check "ordinary: a renamed directory returns with its files" undoes_quietly --undo "$(first_of renamed)" "$top"
+for mistake in 'rm sub/deep' 'rm -r sub' 'mv sub moved' 'rm -r "$PWD"'; do
+    is_accepted "$mistake"
+    is_accepted "$mistake" /
+done
 
 echo "# history.md"
 mistake 'echo 0 >sub/deep'
