@@ -20,7 +20,8 @@ endforeach()
 # A build of only the three programs has the recipes too.
 add_dependencies(pactctl pactfs-recipes)
 
-install(FILES examples/basic/counter.c DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/basic)
+install(FILES examples/basic/counter.c examples/basic/FairLock.java examples/basic/fair_lock.go
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/basic)
 install(PROGRAMS examples/basic/fair-lock examples/basic/fair_lock.py examples/basic/elect examples/basic/register
                  examples/basic/watch.py
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/basic)

@@ -38,14 +38,14 @@ void returning_note_rendered(struct returning *returning, const struct scan *sca
     for (const struct scan_entry *entry = scan->entries; entry != NULL; entry = entry->hh.next) {
         const struct rendered_entry *old = find_rendered(returning, entry->path);
         const bool is_known = old != NULL && old->state.status.st_ino == entry->state.status.st_ino;
-        struct rendered_entry *new = mem_new(sizeof *new);
-        new->path = mem_text(entry->path);
-        new->can_return = is_known ? old->can_return : can_return(entry->path);
-        new->found_ms = is_known ? old->found_ms : now_ms;
-        new->state = entry->state;
-        new->state.content = new->can_return ? file_data_copy(&entry->state.content) : (struct file_data){0};
-        next.has_ephemerals |= new->can_return;
-        HASH_ADD_KEYPTR(hh, next.entries, new->path, (unsigned)strlen(new->path), new);
+        struct rendered_entry *added = mem_new(sizeof *added);
+        added->path = mem_text(entry->path);
+        added->can_return = is_known ? old->can_return : can_return(entry->path);
+        added->found_ms = is_known ? old->found_ms : now_ms;
+        added->state = entry->state;
+        added->state.content = added->can_return ? file_data_copy(&entry->state.content) : (struct file_data){0};
+        next.has_ephemerals |= added->can_return;
+        HASH_ADD_KEYPTR(hh, next.entries, added->path, (unsigned)strlen(added->path), added);
     }
     returning_clear(returning);
     *returning = next;
@@ -55,14 +55,13 @@ void returning_note_rendered(struct returning *returning, const struct scan *sca
  * registers. An entry with new content may name a new leader, and must not wait. */
 static bool may_wait(const struct rendered_entry *old, const struct scan_entry *entry)
 {
-    const struct scan_state *new = &entry->state;
+    const struct scan_state *now = &entry->state;
     if (old == NULL)
         return can_return(entry->path);
     if (!old->can_return)
-        return scan_state_is_untouched(&old->state, new);
-    return can_return(entry->path) &&
-           old->state.status.st_size ==
-               new->status.st_size &&bytes_equal(file_data_bytes(&old->state.content), file_data_bytes(&new->content));
+        return scan_state_is_untouched(&old->state, now);
+    return can_return(entry->path) && old->state.status.st_size == now->status.st_size &&
+           bytes_equal(file_data_bytes(&old->state.content), file_data_bytes(&now->content));
 }
 
 static bool has_only_lost_ephemerals(const struct returning *returning, const struct scan *scan, uint64_t outage_ms)

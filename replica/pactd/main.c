@@ -27,8 +27,10 @@ static void on_signal(int number)
 {
     (void)number;
     struct replica *replica = serving;
-    if (!replica)
+    if (!replica) {
+        replica_explain_hang();
         _exit(0);
+    }
     replica_stop(replica);
 }
 

@@ -112,6 +112,11 @@ check "a replica that serves names an entry when it is stopped" eventually grep 
 zxid=$(grep -oP 'in the entry at zxid \K\w+' pactd.log)
 kill_hard $! 2>/dev/null
 kill_hard "$PACTD_PID"
+: >pactd.log
+launch
+signal_in_hang pactd.log TERM "$PACTD_PID"
+check "a replica that starts ends with 0" await_end
+check "  and names that entry" grep -E "${HANG/(*+)/$zxid}" pactd.log
 PACTD_PID=''
 for signal in INT TERM HUP; do
     : >out
