@@ -24,7 +24,7 @@ static uint64_t read_at(struct descriptor *reader, uint64_t offset, enum way way
 
 static void fstat_at(struct descriptor *reader, uint64_t position)
 {
-    struct visit visit = {.family = world_actor_of(PARENT).family};
+    struct visit visit = {.family = world_actor_of(PARENT).family, .has_position = true};
     struct node_stat stat = {.size = NEW_BYTES};
     assert_int_equal(written_fstat(machine, reader, &visit, position, &stat), ERR_OK);
     assert_int_equal(stat.size, NEW_BYTES);
@@ -93,6 +93,15 @@ static void a_seek_to_the_end_needs_no_confirmation(void **unused)
     assert_int_equal(read_at(reader, OLD_BYTES, BY_READ), NEW_BYTES);
 }
 
+static void a_hidden_callers_fstat_needs_no_confirmation(void **unused)
+{
+    (void)unused;
+    struct descriptor *reader = reader_at_old_end(PARENT);
+    struct visit visit = {.family = world_actor_of(PARENT).family};
+    assert_int_equal(written_fstat(machine, reader, &visit, 0, &(struct node_stat){.size = NEW_BYTES}), ERR_OK);
+    assert_int_equal(read_at(reader, OLD_BYTES, BY_READ), NEW_BYTES);
+}
+
 static void the_only_reader_of_a_process_needs_no_confirmation(void **unused)
 {
     (void)unused;
@@ -112,6 +121,7 @@ int main(void)
         CASE(its_own_fstat_moves_a_follower_on),
         CASE(a_pread_confirms_the_fstat),
         CASE(a_seek_to_the_end_needs_no_confirmation),
+        CASE(a_hidden_callers_fstat_needs_no_confirmation),
         CASE(the_only_reader_of_a_process_needs_no_confirmation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

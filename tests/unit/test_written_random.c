@@ -217,6 +217,7 @@ static void read_any(struct descriptor *descriptor, const struct family *family)
     } else if (kind < 8) {
         (void)written_end(machine, descriptor, family);
     } else {
+        visit.has_position = pick(4);
         (void)written_stat(descriptor->file, &stat);
         if (written_has_keeper(machine, descriptor->file))
             (void)written_fstat(machine, descriptor, &visit, pick(12), &stat);

@@ -93,7 +93,7 @@ int written_fstat(struct written *written, struct descriptor *descriptor, struct
         return ERR_BUSY;
     if (!keeps || !at_end)
         return ERR_OK;
-    if (may_be_other_reader(descriptor, &visit->family, position))
+    if (visit->has_position && may_be_other_reader(descriptor, &visit->family, position))
         descriptor->has_unconfirmed_fstat = true;
     else
         progress_enter(descriptor, PROGRESS_TOLD);
@@ -106,7 +106,6 @@ uint64_t written_end(struct written *written, struct descriptor *descriptor, con
     if (reader_is_older(descriptor) && written->locked_at > descriptor->read_at && !pending_buffer(descriptor->file))
         reader_move_on(written, descriptor);
     (void)written_fstat(written, descriptor, &(struct visit){.family = *family}, 0, &stat);
-    reader_confirm_fstat(descriptor); /* The request of a seek names its descriptor. */
     return stat.size;
 }
 

@@ -110,7 +110,7 @@ bool written_needs_kind_of_read(const struct descriptor *descriptor, const struc
     return descriptor->has_unconfirmed_fstat || reader_is_shown(descriptor, family);
 }
 
-void reader_confirm_fstat(struct descriptor *descriptor)
+static void confirm_fstat(struct descriptor *descriptor)
 {
     if (descriptor->has_unconfirmed_fstat)
         progress_enter(descriptor, PROGRESS_TOLD);
@@ -244,7 +244,7 @@ int written_read(struct written *written, struct descriptor *descriptor, struct 
     }
     /* A read(2) that continues the last one shows that the fstat(2) was made at another descriptor's position. */
     if (visit->names_offset || offset != descriptor->bookmark->read_to)
-        reader_confirm_fstat(descriptor);
+        confirm_fstat(descriptor);
     if (is_seek(descriptor->bookmark, offset))
         reader_end_scan(written, descriptor);
     if (reader_catch_up(written, descriptor, family) && moves_on_at(written, descriptor, visit, offset)) {
@@ -277,7 +277,7 @@ static int fill_for_reader(struct written *written, struct descriptor *reader, c
                            uint64_t offset, bool maps)
 {
     struct bookmark *bookmark = reader->bookmark;
-    reader_confirm_fstat(reader);
+    confirm_fstat(reader);
     reader_end_scan(written, reader);
     if (reader_catch_up(written, reader, family)) {
         if (!maps && !copy_moves_on(written, reader, family, offset))

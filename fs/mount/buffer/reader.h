@@ -50,8 +50,6 @@ bool reader_has_named(const struct written *written, const struct descriptor *re
 /* Returns whether the descriptor keeps a content that the caller knows to be old. A seek or a copy then moves the
  * descriptor on. */
 bool reader_is_shown(const struct descriptor *descriptor, const struct family *family);
-/* Takes the descriptor's unconfirmed fstat(2), if there is one, for its own. */
-void reader_confirm_fstat(struct descriptor *descriptor);
 /* Applies what has happened since the descriptor's last call. Returns whether it keeps an old content. */
 bool reader_catch_up(struct written *written, struct descriptor *descriptor, const struct family *family);
 /* Returns whether a call through the descriptor has to wait before it sees the newest content. */

@@ -197,6 +197,7 @@ struct visit {
     int32_t thread;
     struct family family;
     bool names_offset; /* The call is a read at an offset of its own, as pread(2) is. See written_needs_kind_of_read. */
+    bool has_position; /* The call is an fstat(2), and /proc has shown the offset of its descriptor. */
     uint64_t began_ms; /* When the call first had to wait, or 0. */
     uint64_t leaves_ms;
     struct written_file *file; /* NULL unless it is queued. */

@@ -238,6 +238,7 @@ static void record_name_and_directory(struct file *file, const struct state *sta
     node_stat(node, &stat);
     file->directory = stat.parent;
     file->database = database_hash(node_name(node));
+    file->is_lock_table = database_is_lmdb_lock_table(node_name(node));
     file->has_links = stat.names > 1;
 }
 

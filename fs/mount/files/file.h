@@ -20,8 +20,9 @@ struct file {
     uint64_t id; /* The znode that has the file's data. */
     /* The znode's parent at its last open or change. It stays when the znode loses its name, and is 0 for a text. */
     uint64_t directory;
-    uint64_t database; /* The database_hash of its name at that time. */
-    bool has_links;    /* It had several names at that time, so its users may know it by another name. */
+    uint64_t database;  /* The database_hash of its name at that time. */
+    bool has_links;     /* It had several names at that time, so its users may know it by another name. */
+    bool is_lock_table; /* That name was the one of LMDB's lock table. */
     unsigned handles;
     pid_t looked_up_by; /* The thread of the last lookup, until its next GETATTR. */
     /* If a close has left a commit to the RELEASE, calls that depend on it wait until this time (clock.h). Else 0. */

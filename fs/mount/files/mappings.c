@@ -75,9 +75,19 @@ void mappings_note_open(struct handle *handle)
 
 /* --- losses --- */
 
-static bool may_be_same_database(const struct file *mapped, const struct file *file)
+static bool has_other_open_file(struct mount *mount, const struct file *mapped)
 {
-    return mapped->directory == file->directory && (mapped->database == file->database || file->has_links);
+    for (const struct file *file = NULL; (file = files_next(mount, file));)
+        if (file != mapped && file->directory == mapped->directory && file->database == mapped->database)
+            return true;
+    return false;
+}
+
+/* LMDB names its lock table after the path that it was given. Behind a symlink, the data can therefore be any file. */
+static bool may_be_same_database(struct mount *mount, const struct file *mapped, const struct file *file)
+{
+    return mapped->database == file->database || file->has_links ||
+           (mapped->is_lock_table && !has_other_open_file(mount, mapped));
 }
 
 static bool shares_user(const struct file *mapped, const struct file *file)
@@ -133,7 +143,8 @@ void mappings_note_loss(struct mount *mount, const struct file *file)
     const struct file *mapped;
     DL_FOREACH2(*files_mapped(mount), mapped, mapped_next)
     {
-        if (may_be_same_database(mapped, file) && has_working_holder(mapped) && shares_user(mapped, file))
+        if (mapped->directory == file->directory && has_working_holder(mapped) && shares_user(mapped, file) &&
+            may_be_same_database(mount, mapped, file))
             stop_users(mount, mapped);
     }
 }

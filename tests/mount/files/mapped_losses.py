@@ -104,6 +104,21 @@ def death(lost):
     expect_stop(first, second)
 
 
+def death_behind_symlink():
+    """LMDB has opened its data by the path `current`, so the lock table is not named after the data."""
+    user = Process()
+    os.symlink('data', f'{HERE}/current')
+    table, data = (user(os.open, f'{HERE}/{name}', O_RDWR | O_CREAT) for name in ('current-lock', 'current'))
+    user(fcntl.lockf, table, fcntl.LOCK_SH)
+    user(os.ftruncate, table, ways.PAGE)
+    user(ways.touch, table)
+    for fd in table, data:
+        user(os.fsync, fd)
+    user(os.write, data, b'a page')
+    kill_worker()
+    expect('a read of the lock table', calls.outcome(user, os.pread, table, 1, 0), 'ESTALE')
+
+
 def harmless_death():
     """The kernel still has the dirty page. The lost writes are in no file of the database, or belong to a stranger."""
     first, second, stranger = User(), User(), Process()

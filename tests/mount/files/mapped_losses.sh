@@ -21,6 +21,7 @@ if needs resent_calls; then
     play "a worker's death with a page stops the users until all have left" death page
     play "so does a death with a user's write to the log" death log
     play "  also if the log is a hard link" death link
+    play "  also if a symlink hides the name of LMDB's data" death_behind_symlink
     play "a death that loses nothing of the users stops nobody" harmless_death
     play "SQLite keeps its commits, also if a stopped process opens another connection" sqlite
 fi

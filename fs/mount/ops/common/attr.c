@@ -116,6 +116,7 @@ static struct descriptor *find_caller(struct mount *mount, struct file *file, st
     if (stats == ANSWER_YES && !by_descriptor && !written_must_wait(written, file->written, visit))
         written_path_shown(file->written, &visit->family);
     struct descriptor *descriptor = by_descriptor ? numbers_find(mount, file, visit, fd, position) : NULL;
+    visit->has_position = descriptor && fd != NO_NUMBER;
     visit->may_wait &= stats == ANSWER_YES && (descriptor || !by_descriptor);
     return descriptor;
 }
