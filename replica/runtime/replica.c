@@ -490,8 +490,8 @@ void replica_explain_hang(void)
 
 void replica_stop(struct replica *replica)
 {
-    replica_explain_hang();
     uv_async_send(&replica->stop);
+    replica_explain_hang();
 }
 
 void replica_free(struct replica *replica)

@@ -73,8 +73,12 @@ static int read_store(const struct disk *disk, const char *directory, uint64_t b
     const int error = stored_state_read(store, before, state, text, sizeof text);
     if (error == ERR_OK && store_history_losses(store) > 0)
         fail("warning: %s: %s; the other files make up for that", directory, store_history_loss(store));
-    if (error == ERR_OK && before != 0)
+    if (error == ERR_OK && before != 0) {
+        /* The backup is not written yet, so a reader of the messages that has left must not end the command. */
+        void (*const handler)(int) = signal(SIGPIPE, SIG_IGN);
         left_out_warn(store, *state);
+        signal(SIGPIPE, handler);
+    }
     store_close(store);
     return error == ERR_OK ? EXIT_DONE : fail("%s: %s", directory, text);
 }

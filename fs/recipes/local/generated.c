@@ -161,7 +161,9 @@ static int overwrite_content(int fd, struct file_data *content)
     content->at = mem_grow(content->at, padded + 1);
     memset(content->at + content->len, '\n', padded - content->len);
     const int error = write_fully(fd, (struct bytes){content->at, padded});
-    return error != 0 || (ftruncate(fd, (off_t)content->len) == 0 && fsync(fd) == 0) ? error : errno;
+    if (error != 0 || padded == content->len)
+        return error;
+    return ftruncate(fd, (off_t)content->len) == 0 ? 0 : errno;
 }
 
 /* No rename can replace a mount point, such as a container's /etc/hosts. */
@@ -180,6 +182,8 @@ static bool install_in_place(const struct generated *file)
         keep_after_error(file, file->path.text, error);
     else if ((error = overwrite_content(fd, &content)) != 0)
         fail("%s: %s; the file may be incomplete until the next try", file->path.text, strerror(error));
+    else if (fsync(fd) != 0) /* The file has its content, so no further try would make the reload due. */
+        fail_on(file->path.text, errno);
     close(fd);
     free(content.at);
     return error == 0;

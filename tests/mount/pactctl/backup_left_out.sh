@@ -38,6 +38,10 @@ last=$(printf %#x "$(ctl -j backup --data "$DATA" whole 2>whole.err | jq .zxid)"
 echo "# the first entry"
 first_is mkdir "creates /app/sub; $PROCESS=mkdir"
 check "all entries are counted" grep -E "warning: .* out $((last - ZXID[mkdir] + 1)) entries, up to zxid $last .*acknowledged" out
+exec {unread}> >(:) && wait $!
+ctl backup --data "$DATA" --before "${ZXID[mkdir]}" unread.backup >/dev/null 2>&"$unread"
+exec {unread}>&-
+check "ordinary: the backup is written although nobody reads the messages" ctl backup --check unread.backup
 first_is append "changes /app/sub/config.*; $PROCESS="
 first_is rename "renames /app/sub/config.*; $PROCESS=mv"
 first_is chmod "changes /app/moved.*; $PROCESS=chmod"

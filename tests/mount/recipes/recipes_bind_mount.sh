@@ -52,6 +52,17 @@ check "  and the good file stays" has small/hosts last
 rm small/filler
 check "  until there is space" eventually has small/hosts "$(seq 5000)"
 
+if installed strace; then
+    bind unsynced etc/unsynced
+    mkdir "$a/unsynced" && publish unsynced first && sync "$b"
+    strace -D -o /dev/null -P "$PWD/etc/unsynced" -e trace=fsync -e inject=fsync:error=EIO \
+        "$PACT_BIN/pactfs-config-render" --reload 'echo >>unsynced.loaded' "$b/unsynced" etc/unsynced cat f 2>unsynced.said &
+    check "a failed fsync loses no reload" eventually lines unsynced.loaded 1
+    check "  and is reported" grep 'Input/output error' unsynced.said
+    kill_hard $!
+    umount -l etc/unsynced
+fi
+
 bind list etc/list
 mkdir "$a/web" && echo 10.0.0.7:80 >"$a/web/one" && sync "$b"
 on 1 service-discovery @/web etc/list &

@@ -21,18 +21,22 @@ is_prompt() { # TITLE CASE TEXT
 }
 
 lasting=(removed rewritten renamed added protected template)
-cases=("${lasting[@]}" staggered dead primary replaced election link deployed partial)
+cases=("${lasting[@]}" staggered dead primary replaced election link deployed partial promoted described)
 (cd "$c" && mkdir "${cases[@]}") && sync "$a"
 for case in "${lasting[@]}"; do echo old >"$c/$case/key"; done
 for case in "${lasting[@]}" staggered dead primary replaced deployed; do register "$a" "$case" one; done
 for name in two three; do register "$a" staggered $name; done
 register "$a" primary leader 10.0.0.1
+mkdir "$a"/promoted/{primary,standby} && register "$a" promoted/primary one && register "$a" promoted/standby two
+echo old >"$a/described/.pact/data" && register "$a" described one
 for name in one two; do register "$c" election "{seq}-$name"; done
 register "$c" link one && ln -s one "$c/link/current"
 register "$c" partial one && noise 3000000 >"$c/partial/.unused"
 sync "$b"
 for case in "${cases[@]}"; do
     echo 'for name in $(ls); do echo "$name=$(cat $name)"; done; find . -name key -perm 600' >"$case.template"
+    [[ $case != promoted ]] || echo 'ls primary' >$case.template
+    [[ $case != described ]] || echo 'cat .pact/data' >$case.template
     on 1 config-render --settle 0.1 --template "$case.template" --reload "xargs <$case >>$case.loaded" "@/$case" "$case" sh 2>"$case.said" &
 done
 for case in "${cases[@]}"; do eventually test -s "$case.loaded" || fail "$case has no file"; done
@@ -45,7 +49,7 @@ start_pactd
 eventually test ! -e "$b/dead/one"
 began=$SECONDS
 eventually sync "$a" "$c"
-for case in "${lasting[@]}" staggered dead primary replaced deployed; do
+for case in "${lasting[@]}" staggered dead primary replaced deployed promoted described; do
     check "$case: the recipe says that it waits" eventually has_waited "$case"
 done
 
@@ -60,6 +64,8 @@ echo 'echo new' >template.template
 register "$c" primary leader 10.0.0.2
 register "$c" replaced green
 register "$c" deployed one
+register "$c" promoted/primary two
+echo new >"$c/described/.pact/data"
 rm "$c"/election/*-one "$c/link/current"
 is_prompt "a lasting file is removed" removed ''
 is_prompt "a lasting file is rewritten" rewritten key=new
@@ -69,6 +75,8 @@ is_prompt "a lasting file gets another mode" protected 'key=old ./key'
 is_prompt "the template changes" template new
 is_prompt "a new leader publishes its address, while the old leader stays away" primary leader=10.0.0.2
 is_prompt "a service is replaced under another name" replaced green=up
+is_prompt "a standby becomes the primary" promoted two
+is_prompt "a directory's own data changes" described new
 is_prompt "the leader of an election stops" election 0000000001-two=up
 is_prompt "a symlink to an ephemeral entry is removed" link one=up
 for case in election link; do check "$case: the recipe has never waited" not has_waited $case; done
