@@ -167,6 +167,11 @@ foreach(name random_entries apply_entries)
   target_link_libraries(${name} PRIVATE pact_test_support)
 endforeach()
 
+# Our side of mount/rights/noise_library.sh.
+add_executable(noise_peer mount/rights/noise_library/noise_peer.c)
+target_link_libraries(noise_peer PRIVATE pact_link)
+add_dependencies(mount_programs noise_peer)
+
 # A faulty member for mount/manual/troubleshooting_rare.sh.
 add_executable(garbling_member mount/manual/troubleshooting/garbling_member.c)
 target_link_libraries(garbling_member PRIVATE pact_replica)

@@ -2,6 +2,7 @@
  * brought, what is due, sleep. */
 #include <assert.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
 #include <time.h>
@@ -168,11 +169,12 @@ static bool take_new_key(struct client *client)
 {
     struct link_keys keys;
     char text[256];
-    if (client->key_file == NULL || keys_read(client->key_file, &keys, text, sizeof text) != ERR_OK ||
-        keys_equal(&keys, &client->keys))
-        return false;
-    client->keys = keys;
-    return true;
+    const bool is_new = client->key_file != NULL && keys_read(client->key_file, &keys, text, sizeof text) == ERR_OK &&
+                        !keys_equal(&keys, &client->keys);
+    if (is_new)
+        client->keys = keys;
+    explicit_bzero(&keys, sizeof keys);
+    return is_new;
 }
 
 /* Does the same, and then drops the link. */
@@ -296,7 +298,8 @@ static void on_client_up(struct client *client, uint64_t link)
 
 static void on_client_down(struct client *client, int code)
 {
-    if ((code == ERR_BAD_KEY || code == ERR_UNKNOWN_KEY) && redial_with_new_key(client))
+    const bool needs_secret = code == ERR_BAD_FORMAT && keys_lack_secret(&client->keys);
+    if ((code == ERR_BAD_KEY || code == ERR_UNKNOWN_KEY || needs_secret) && redial_with_new_key(client))
         return;
     mutex_lock(&client->mutex);
     if (code == ERR_BAD_KEY || code == ERR_BAD_FORMAT || code == ERR_TOO_MANY)

@@ -42,6 +42,12 @@ static void on_dial_message(void *arg, const void *message, size_t len)
     dial->events.message(dial->events.arg, message, len);
 }
 
+static const uint8_t *on_dial_cluster(void *arg)
+{
+    const struct dial *dial = arg;
+    return dial->events.cluster != NULL ? dial->events.cluster(dial->events.arg) : NULL;
+}
+
 /* --- what its endpoint needs --- */
 
 static int connect_dial(void *arg, const struct address *address, char *text, size_t text_len)
@@ -82,8 +88,9 @@ int dial_open(const char *address, const struct link_keys *keys, const struct li
     err = endpoint_open(&dial->endpoint, &socket, address, text, text_len);
     if (err != ERR_OK)
         goto no_link;
-    dial->link = link_new(LINK_CLIENT, keys,
-                          &(struct link_events){dial, on_dial_send, on_dial_up, on_dial_down, on_dial_message, NULL});
+    dial->link = link_new(
+        LINK_CLIENT, keys,
+        &(struct link_events){dial, on_dial_send, on_dial_up, on_dial_down, on_dial_message, NULL, on_dial_cluster});
     if (dial->link == NULL) {
         snprintf(text, text_len, "%s: out of memory", address);
         err = ERR_TOO_MANY;
@@ -136,6 +143,7 @@ static bool drain_dial(struct dial *dial, uint64_t now_ms)
         if (event == SP_NOTHING)
             return false;
         if (event != SP_FRAME) {
+            link_set_disconnected(dial->link, event == SP_DOWN);
             link_carrier_lost(dial->link, now_ms);
             continue;
         }

@@ -151,9 +151,9 @@ static int open_link(struct member *member, const struct link_keys *keys, char *
 {
     struct link_keys between;
     keys_to(member, keys, &between);
-    member->link =
-        link_new(member->side, &between,
-                 &(struct link_events){member, on_member_send, on_member_up, on_member_down, on_member_message, NULL});
+    member->link = link_new(
+        member->side, &between,
+        &(struct link_events){member, on_member_send, on_member_up, on_member_down, on_member_message, NULL, NULL});
     sodium_memzero(&between, sizeof between);
     if (member->link == NULL)
         return error_say(ERR_TOO_MANY, text, text_len, "no memory");

@@ -2,8 +2,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/base/memory.h"
 #include "proto/base/timer_wheel.h"
-#include "proto/net/link/frame.h"
-#include "proto/net/link/seal.h"
+#include "proto/net/link/handshake.h"
 #include "proto/net/link/window.h"
 #include "proto/net/sp.h"
 
@@ -119,10 +118,21 @@ static void on_port_message(void *arg, const void *message, size_t len)
 
 static int on_port_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
 {
-    const struct port_events *events = &((const struct peer *)arg)->port->events;
+    const struct peer *peer = arg;
+    const struct port_events *events = &peer->port->events;
+    if (!peer->up && !admits_key(peer->port, name))
+        return ERR_TOO_MANY;
+    if (!peer->port->keys.present)
+        return ERR_OK;
     if (events->key == NULL)
         return name == KEY_OF_MOUNT ? ERR_OK : ERR_BAD_KEY;
     return events->key(events->arg, name, public_key);
+}
+
+static const uint8_t *on_port_cluster(void *arg)
+{
+    const struct port_events *events = &((const struct peer *)arg)->port->events;
+    return events->cluster != NULL ? events->cluster(events->arg) : NULL;
 }
 
 /* --- opening --- */
@@ -230,9 +240,9 @@ static struct peer *new_peer(struct port *port, const struct route *route)
         return NULL;
     peer->port = port;
     peer->route = *route;
-    peer->link =
-        link_new(LINK_REPLICA, &port->keys,
-                 &(struct link_events){peer, on_port_send, on_port_up, on_port_down, on_port_message, on_port_key});
+    peer->link = link_new(LINK_REPLICA, &port->keys,
+                          &(struct link_events){peer, on_port_send, on_port_up, on_port_down, on_port_message,
+                                                on_port_key, on_port_cluster});
     if (peer->link == NULL) {
         free(peer);
         return NULL;
@@ -248,7 +258,7 @@ static struct peer *new_peer(struct port *port, const struct route *route)
 static void reject(const struct port *port, const struct route *route, const void *hello, size_t len, int code)
 {
     uint8_t frame[FRAME_REJECT_BYTES];
-    reject_write(frame, hello, len, code);
+    reject_write(frame, hello, len, code, NULL);
     sp_send(port->sp, route, frame, sizeof frame);
 }
 
@@ -270,16 +280,6 @@ static void limit_handshakes(struct port *port, const struct route *route)
         free_peer(oldest);
 }
 
-/* Returns the new peer of a HELLO, or NULL if there is no room. The link rejects a HELLO that cannot be read. */
-static struct peer *admit(struct port *port, const struct route *route, const void *hello, size_t len)
-{
-    uint64_t key;
-    if (hello_read(hello, len, &key) == ERR_OK && !admits_key(port, key))
-        return NULL;
-    limit_handshakes(port, route);
-    return new_peer(port, route);
-}
-
 /* The peer of a frame; a HELLO makes it. NULL: the frame is of no use. */
 static struct peer *peer_of(struct port *port, const struct route *route, const void *at, size_t len)
 {
@@ -288,8 +288,10 @@ static struct peer *peer_of(struct port *port, const struct route *route, const 
     HASH_FIND(hh, port->peers, route->at, route->len, peer);
     if (peer != NULL || !frame_read(at, len, &frame))
         return peer;
-    if (frame.type == FRAME_HELLO)
-        peer = admit(port, route, at, len);
+    if (frame.type == FRAME_HELLO) {
+        limit_handshakes(port, route);
+        peer = new_peer(port, route);
+    }
     if (frame.type == FRAME_HELLO && peer == NULL) {
         reject(port, route, at, len, ERR_TOO_MANY);
         tell_refused(port, route, ERR_TOO_MANY);
@@ -379,6 +381,11 @@ void peer_address(const struct peer *peer, char *to, size_t cap)
 uint64_t peer_key(const struct peer *peer)
 {
     return link_key(peer->link);
+}
+
+bool peer_is_old(const struct peer *peer)
+{
+    return link_is_old(peer->link);
 }
 
 void peer_begin_thin(struct peer *peer)

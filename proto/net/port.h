@@ -28,6 +28,7 @@ struct port_events {
     /* Whether another link with this key may come up. It is asked at the HELLO, and again once the key is shown. NULL:
      * there is room for LIMIT_LINKS. */
     bool (*room)(void *arg, uint64_t key);
+    const uint8_t *(*cluster)(void *arg); /* as link_events.cluster */
 };
 
 /* Binds every address, and of a name each that this host has (port 0 takes a free one). On error text says which and
@@ -46,6 +47,7 @@ uint64_t port_run(struct port *port, uint64_t now_ms, size_t budget, bool *more)
 int peer_send(struct peer *peer, const void *message, size_t len, uint64_t now_ms); /* as link_send */
 int peer_send_urgent(struct peer *peer, const void *message, size_t len, uint64_t now_ms);
 uint64_t peer_key(const struct peer *peer);                       /* as link_key */
+bool peer_is_old(const struct peer *peer);                        /* as link_is_old */
 void peer_address(const struct peer *peer, char *to, size_t cap); /* as sp_route_address */
 void peer_begin_thin(struct peer *peer);                          /* As link_begin_thin. */
 size_t peer_queued_bytes(const struct peer *peer);

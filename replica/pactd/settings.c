@@ -84,6 +84,8 @@ static const struct setting settings[] = {
     {"log-level", TEXT(log_level, "LEVEL"), "error, warn, info (default) or debug"},
     {"state-version", NUMBER(state_version_max, "N", "a number", STATE_VERSION_MIN, STATE_VERSION),
      "stay at this state version or below, so that an upgrade can be rolled back"},
+    {"min-protocol", NUMBER(min_protocol, "N", "a number", PROTOCOL_OLD, PROTOCOL_VERSION),
+     "3 refuses the handshake of release 1.7.0 and earlier ones (default 2)"},
     {"silence", MILLISECONDS(silence_ms, SILENCE_MIN_MS, SILENCE_MAX_MS),
      "consider a member down after this much silence (50 to 30000; default: measured)"},
     {"snapshot-every", NUMBER(snapshot_every, "N", "a number of entries", SNAPSHOT_EVERY_MIN, SNAPSHOT_EVERY_MAX),

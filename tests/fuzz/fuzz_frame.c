@@ -1,5 +1,6 @@
 /* Any bytes as frames to both ends of a link that is up, of one that opens, and of one that has not begun. The input
- * is a list of frames, each a byte that says to whom and how it is finished, a length byte, then its bytes. */
+ * is a list of frames, each a byte that says to whom and how it is finished, a length byte, then its bytes. The
+ * input's size decides which ends have ended protocol version 2. */
 #include "proto/net/link/seal.h"
 
 #include <sodium.h>
@@ -50,7 +51,7 @@ static void on_send(void *arg, const void *frame, size_t len)
 static void on_up(void *arg)
 {
     struct end *end = arg;
-    if (link_send(end->link, "hello", 5, 1) != ERR_OK)
+    if (link_is_old(end->link) || link_send(end->link, "hello", 5, 1) != ERR_OK)
         abort();
 }
 
@@ -81,13 +82,26 @@ static void deliver(struct end *end, uint64_t now_ms)
     }
 }
 
-/* Makes a frame look genuine: magic, version, and the rest of the header as the last true frame had it. */
+/* Makes a frame look genuine: the magic and a version, and the rest of the header as the last true frame had it. A
+ * handshake's frame also gets its checksum, and a HELLO its hint, so that the bytes reach Noise. */
 static void finish(uint8_t *frame, size_t len, const struct end *to, unsigned how)
 {
-    if (how & 1 && len >= 3)
-        memcpy(frame, "PF\1", 3);
-    if (how & 2 && len >= FRAME_HEADER_BYTES)
+    static const uint8_t no_secret[LINK_KEY_BYTES];
+    uint8_t public_key[LINK_KEY_BYTES], hint[crypto_generichash_BYTES_MIN];
+    if (len < FRAME_HEADER_BYTES)
+        return;
+    if (how & 2)
         memcpy(frame + 4, to->pending[0] + 4, 24);
+    if (!(how & 1))
+        return;
+    memcpy(frame, frame[2] % 2 ? "PF\3" : "PF\2", 3);
+    if (len == FRAME_HELLO_BYTES && crypto_scalarmult_base(public_key, no_secret) == 0) {
+        crypto_generichash(hint, sizeof hint, frame + FRAME_HEADER_BYTES, len - FRAME_HEADER_BYTES, public_key,
+                           sizeof public_key);
+        memcpy(frame + 12, hint, sizeof(uint64_t));
+    }
+    if (frame[3] <= FRAME_REJECT && len <= FRAME_HELLO_BYTES)
+        frame_put_checksum(frame, len);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -98,7 +112,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     randombytes_set_implementation(&counting);
     counter = 0;
     for (size_t i = 0; i < 2; i++) {
-        const struct link_events events = {&ends[i], on_send, on_up, on_down, on_message, NULL};
+        const struct link_events events = {&ends[i], on_send, on_up, on_down, on_message, NULL, NULL};
+        protocol_set_min(size >> i & 1 ? PROTOCOL_VERSION : PROTOCOL_OLD);
         ends[i].other = &ends[1 - i];
         ends[i].link = link_new(i == 0 ? LINK_CLIENT : LINK_REPLICA, &no_keys, &events);
     }

@@ -60,7 +60,7 @@ int pair_teardown(void **state)
 
 void pair_make_side(struct pair_side *side, enum link_side which, const struct link_keys *keys)
 {
-    const struct link_events events = {side, NULL, on_up, on_down, on_message, NULL};
+    const struct link_events events = {side, NULL, on_up, on_down, on_message, NULL, NULL};
     *side = (struct pair_side){0};
     side->link = relay_link(pair.relay, which, keys, &events);
 }

@@ -109,7 +109,7 @@ static void client_message(void *arg, const void *message, size_t len)
 void loop_dial(struct loop_client *client, const char *address, const struct link_keys *keys)
 {
     char text[256] = "";
-    const struct link_events events = {client, NULL, client_up, client_down, client_message, NULL};
+    const struct link_events events = {client, NULL, client_up, client_down, client_message, NULL, NULL};
     *client = (struct loop_client){0};
     if (dial_open(address, keys, &events, &client->dial, text, sizeof text) != ERR_OK)
         fail_msg("%s", text);

@@ -236,7 +236,7 @@ struct link *relay_link(struct relay *relay, enum link_side side, const struct l
     struct end *end = &relay->ends[side];
     link_free(end->link);
     *end = (struct end){.relay = relay, .side = side, .events = *events};
-    end->link = link_new(side, keys, &(struct link_events){end, carry, on_up, on_down, on_message, NULL});
+    end->link = link_new(side, keys, &(struct link_events){end, carry, on_up, on_down, on_message, NULL, NULL});
     assert(end->link != NULL);
     return end->link;
 }

@@ -143,7 +143,7 @@ static void open_pair(struct pair *pair, uint64_t seed, const struct link_keys k
     *pair = (struct pair){.relay = relay_new(seed)};
     for (size_t i = 0; i < 2; i++) {
         struct peer_end *end = &pair->ends[i];
-        const struct link_events events = {end, NULL, on_up, on_down, on_message, NULL};
+        const struct link_events events = {end, NULL, on_up, on_down, on_message, NULL, NULL};
         *end = (struct peer_end){.side = (enum link_side)i, .relay = pair->relay};
         end->link = relay_link(pair->relay, end->side, &keys[i], &events);
     }

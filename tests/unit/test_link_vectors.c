@@ -1,7 +1,8 @@
 /* Both ends of a link give the bytes of proto/link_vectors.txt, which a second implementation has computed from the
  * specification. */
 #include "proto/base/little_endian.h"
-#include "proto/net/link/seal.h"
+#include "proto/net/link/handshake.h"
+#include "proto/net/link/old_handshake.h"
 
 #include <setjmp.h>
 #include <sodium.h>
@@ -12,7 +13,7 @@
 #include <cmocka.h>
 
 struct vector {
-    char hex[256];
+    char hex[2 * FRAME_HELLO_BYTES + 1];
     uint8_t at[FRAME_HELLO_BYTES];
     size_t len;
 };
@@ -25,7 +26,7 @@ static struct vector read_vector(const char *name)
     FILE *file = fopen(LINK_VECTORS, "re");
     assert_non_null(file);
     while (!found && fgets(line, sizeof line, file) != NULL)
-        found = sscanf(line, "%63s %255s", word, vector.hex) == 2 && strcmp(word, name) == 0;
+        found = sscanf(line, "%63s %272s", word, vector.hex) == 2 && strcmp(word, name) == 0;
     assert_int_equal(fclose(file), 0);
     assert_true(found);
     assert_int_equal(
@@ -72,39 +73,79 @@ static void assert_sealed(const char *kind, const char *field, const struct seal
 {
     uint8_t sealed[LIMIT_FRAME_BYTES];
     const struct vector message = read_vector("message");
-    frame.version = PROTOCOL_VERSION;
+    frame.version = keys->version;
     frame.link = keys->link;
     const size_t len = seal(keys, &frame, message.at, frame.type == FRAME_DATA ? message.len : 0, sealed);
     assert_vector(kind, field, sealed, len);
 }
 
-static void assert_link(const char *kind, const struct link_keys *client_keys, const struct link_keys *replica_keys)
+static void assert_keys(const char *kind, const struct seal_keys *client, const struct seal_keys *replica)
+{
+    assert_vector(kind, "to_replica", client->send, LINK_KEY_BYTES);
+    assert_vector(kind, "to_replica", replica->receive, LINK_KEY_BYTES);
+    assert_vector(kind, "to_client", replica->send, LINK_KEY_BYTES);
+    assert_vector(kind, "to_client", client->receive, LINK_KEY_BYTES);
+    assert_sealed(kind, "CONFIRM", client, (struct frame){.type = FRAME_CONFIRM, .sequence = 1});
+    assert_sealed(kind, "DATA", client, (struct frame){.type = FRAME_DATA, .sequence = 2});
+    assert_sealed(kind, "PING", replica, (struct frame){.type = FRAME_PING, .sequence = 1, .acknowledged = 1});
+}
+
+static void assert_version_3(const char *kind, const struct link_keys *keys, const struct link_keys *own,
+                             const uint8_t *public_key)
 {
     struct handshake begun, answered;
     struct seal_keys client, replica;
-    assert_vector(kind, "psk", replica_keys->psk, LINK_KEY_BYTES);
-    if (replica_keys->present)
-        assert_vector(kind, "S", replica_keys->public_key, LINK_KEY_BYTES);
+    uint8_t ack[FRAME_ACK_BYTES];
+    uint64_t name;
+    will_return(draw, "e");
+    assert_int_equal(handshake_begin(&begun, keys, FRAME_HELLO), ERR_OK);
+    assert_vector(kind, "HELLO", begun.hello, sizeof begun.hello);
 
+    will_return(draw, "link");
+    will_return(draw, "r");
+    assert_int_equal(handshake_read(&answered, own, begun.hello, &name), ERR_OK);
+    assert_int_equal(handshake_answer(&answered, own, name, public_key, ack, &replica), ERR_OK);
+    assert_vector(kind, "HELLO_ACK", ack, sizeof ack);
+
+    assert_int_equal(handshake_finish(&begun, keys, ack, &client), ERR_OK);
+    assert_keys(kind, &client, &replica);
+}
+
+static void assert_version_2(const char *kind, const struct link_keys *keys, const struct link_keys *own,
+                             const uint8_t *public_key)
+{
+    struct old_handshake begun;
+    struct seal_keys client, replica;
+    uint8_t ack[FRAME_ACK_BYTES];
+    uint64_t name;
     will_return(draw, "client_nonce");
     will_return(draw, "e");
-    handshake_begin(&begun, client_keys);
+    old_handshake_begin(&begun, keys, false);
     assert_vector(kind, "HELLO", begun.hello, sizeof begun.hello);
 
     will_return(draw, "link");
     will_return(draw, "replica_nonce");
     will_return(draw, "r");
-    assert_int_equal(handshake_answer(&answered, replica_keys, begun.hello, &replica), ERR_OK);
-    assert_vector(kind, "HELLO_ACK", answered.ack, sizeof answered.ack);
+    assert_int_equal(old_handshake_read(begun.hello, &name), ERR_OK);
+    assert_int_equal(old_handshake_answer(begun.hello, own, name, public_key, ack, &replica), ERR_OK);
+    assert_vector(kind, "HELLO_ACK", ack, sizeof ack);
 
-    assert_int_equal(handshake_finish(&begun, client_keys, answered.ack, &client), ERR_OK);
-    assert_vector(kind, "to_replica", client.send, LINK_KEY_BYTES);
-    assert_vector(kind, "to_replica", replica.receive, LINK_KEY_BYTES);
-    assert_vector(kind, "to_client", replica.send, LINK_KEY_BYTES);
-    assert_vector(kind, "to_client", client.receive, LINK_KEY_BYTES);
-    assert_sealed(kind, "CONFIRM", &client, (struct frame){.type = FRAME_CONFIRM, .sequence = 1});
-    assert_sealed(kind, "DATA", &client, (struct frame){.type = FRAME_DATA, .sequence = 2});
-    assert_sealed(kind, "PING", &replica, (struct frame){.type = FRAME_PING, .sequence = 1, .acknowledged = 1});
+    assert_int_equal(old_handshake_finish(&begun, keys, ack, &client), ERR_OK);
+    assert_keys(kind, &client, &replica);
+}
+
+/* `keys` are the client's, and `own` the replica's. */
+static void assert_link(const char *kind, const struct link_keys *keys, const struct link_keys *own)
+{
+    char old_kind[32];
+    uint8_t public_key[LINK_KEY_BYTES];
+    assert_int_equal(crypto_scalarmult_base(public_key, read_vector("c").at), 0);
+    assert_vector(kind, "psk", keys->psk, LINK_KEY_BYTES);
+    if (keys->present)
+        assert_vector(kind, "S", own->public_key, LINK_KEY_BYTES);
+    assert_version_3(kind, keys, own, public_key);
+    snprintf(old_kind, sizeof old_kind, "%s.2", kind);
+    assert_version_2(old_kind, keys, own, public_key);
 }
 
 static void mount_key(void **state)
@@ -115,21 +156,15 @@ static void mount_key(void **state)
 
 static void replica_key(void **state)
 {
-    struct link_keys client, replica;
+    struct link_keys client;
     assert_true(keys_come_as_replica(*state, &client));
-    assert_true(keys_for_client(*state, client.name, NULL, &replica));
-    assert_link("replica", &client, &replica);
+    assert_link("replica", &client, *state);
 }
 
 static void principal_key(void **state)
 {
     const struct link_keys client = parse_key("principal", "c", "principal.S");
-    const struct vector secret = read_vector("c");
-    uint8_t public_key[LINK_KEY_BYTES];
-    struct link_keys replica;
-    assert_int_equal(crypto_scalarmult_base(public_key, secret.at), 0);
-    assert_true(keys_for_client(*state, client.name, public_key, &replica));
-    assert_link("principal", &client, &replica);
+    assert_link("principal", &client, *state);
 }
 
 static void no_key(void **state)

@@ -182,7 +182,7 @@ static void forger_message(void *arg, const void *message, size_t len)
 
 static void forger_link(struct forger *forger, enum link_side side, const struct link_keys *keys)
 {
-    const struct link_events events = {forger, forger_send, forger_up, forger_down, forger_message, NULL};
+    const struct link_events events = {forger, forger_send, forger_up, forger_down, forger_message, NULL, NULL};
     link_free(forger->link);
     forger->link = link_new(side, keys, &events);
     assert_non_null(forger->link);

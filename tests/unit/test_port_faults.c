@@ -1,7 +1,7 @@
 /* Ports and dials when things go wrong: a replica that dies, comes back, hangs or is not there; strangers on the port;
  * too many links; and that nothing is lost under load, as the carrier drops frames silently when its buffers are full.
  */
-#include "proto/net/link/seal.h"
+#include "proto/net/link/handshake.h"
 #include "proto/net/sp.h"
 #include "tests/support/loop.h"
 #include "tests/support/ports.h"
@@ -249,7 +249,7 @@ static void handshakes_keep_nobody_out(void **state)
     for (uint32_t i = 0; i < LIMIT_HANDSHAKES + 10; i++) {
         struct route back;
         const struct route route = {{0x80, 0, (uint8_t)(i >> 8), (uint8_t)i}, 4};
-        handshake_begin(&handshake, &loop_no_keys);
+        assert_int_equal(handshake_begin(&handshake, &loop_no_keys, FRAME_HELLO), ERR_OK);
         const uint8_t *frame = NULL;
         size_t len;
         bool more;

@@ -1,5 +1,7 @@
 #include "proto/net/link/frame.h"
 
+#include <assert.h>
+#include <sodium.h>
 #include <string.h>
 
 #include "proto/base/little_endian.h"
@@ -16,12 +18,17 @@ void frame_write(uint8_t to[FRAME_HEADER_BYTES], const struct frame *frame)
     le_put(to + 28, frame->rest, 4);
 }
 
-static bool size_fits(enum frame_type type, size_t len)
+static bool size_fits(const struct frame *frame, size_t len)
 {
-    switch (type) {
-    case FRAME_HELLO:
+    switch (frame->type) {
+    case FRAME_QUIET_HELLO:
+        return false;
+    case FRAME_HELLO: /* A HELLO of an unknown version may have any size, and gets a REJECT. */
+        if (frame->version == PROTOCOL_OLD)
+            return len == FRAME_OLD_HELLO_BYTES;
+        return frame->version != PROTOCOL_VERSION || len == FRAME_HELLO_BYTES;
     case FRAME_HELLO_ACK:
-        return len == FRAME_HELLO_BYTES;
+        return len == FRAME_ACK_BYTES;
     case FRAME_REJECT:
         return len == FRAME_REJECT_BYTES;
     case FRAME_CONFIRM:
@@ -46,7 +53,44 @@ bool frame_read(const uint8_t *at, size_t len, struct frame *frame)
                             .sequence = le_get(at + 12, 8),
                             .acknowledged = le_get(at + 20, 8),
                             .rest = (uint32_t)le_get(at + 28, 4)};
-    return size_fits(frame->type, len) || (frame->version != PROTOCOL_VERSION && frame->type == FRAME_HELLO);
+    if (frame->type == FRAME_QUIET_HELLO && frame->version == PROTOCOL_VERSION)
+        frame->type = FRAME_HELLO;
+    return size_fits(frame, len);
+}
+
+/* The hash covers the frame with a checksum of zeros. */
+static void compute_checksum(const uint8_t *at, size_t len, uint8_t to[FRAME_CHECKSUM_BYTES])
+{
+    uint8_t copy[FRAME_HELLO_BYTES], hash[crypto_generichash_BYTES_MIN];
+    assert(len <= sizeof copy);
+    memcpy(copy, at, len);
+    memset(copy + FRAME_AT_CHECKSUM, 0, FRAME_CHECKSUM_BYTES);
+    crypto_generichash(hash, sizeof hash, copy, len, NULL, 0);
+    memcpy(to, hash, FRAME_CHECKSUM_BYTES);
+}
+
+void frame_put_checksum(uint8_t *at, size_t len)
+{
+    compute_checksum(at, len, at + FRAME_AT_CHECKSUM);
+}
+
+bool frame_has_checksum(const uint8_t *at, size_t len)
+{
+    uint8_t sum[FRAME_CHECKSUM_BYTES];
+    compute_checksum(at, len, sum);
+    return memcmp(sum, at + FRAME_AT_CHECKSUM, sizeof sum) == 0;
+}
+
+uint64_t frame_hello_id(const uint8_t *hello)
+{
+    return le_get(hello + FRAME_HEADER_BYTES, sizeof(uint64_t));
+}
+
+bool frame_acknowledges(const uint8_t ack[FRAME_ACK_BYTES], const uint8_t *hello)
+{
+    struct frame frame;
+    return frame_read(ack, FRAME_ACK_BYTES, &frame) && frame.sequence == frame_hello_id(hello) &&
+           frame_has_checksum(ack, FRAME_ACK_BYTES);
 }
 
 void batch_write(uint8_t *body, size_t *body_len, const void *message, size_t len)

@@ -68,7 +68,22 @@ bool keys_equal(const struct link_keys *one, const struct link_keys *other)
     return one->present == other->present && one->replica == other->replica && one->name == other->name &&
            one->has_older == other->has_older && sodium_memcmp(one->older, other->older, LINK_KEY_BYTES) == 0 &&
            sodium_memcmp(one->psk, other->psk, LINK_KEY_BYTES) == 0 &&
-           sodium_memcmp(one->public_key, other->public_key, LINK_KEY_BYTES) == 0;
+           sodium_memcmp(one->public_key, other->public_key, LINK_KEY_BYTES) == 0 &&
+           sodium_memcmp(one->secret_key, other->secret_key, LINK_KEY_BYTES) == 0;
+}
+
+bool keys_lack_secret(const struct link_keys *keys)
+{
+    return keys->name > KEY_OF_REPLICA && sodium_is_zero(keys->secret_key, LINK_KEY_BYTES);
+}
+
+void keys_recover_secret(struct link_keys *keys, const char *path)
+{
+    char text[1];
+    struct link_keys stored = {0};
+    if (keys_lack_secret(keys) && keys_read(path, &stored, text, sizeof text) == ERR_OK && stored.name == keys->name)
+        memcpy(keys->secret_key, stored.secret_key, LINK_KEY_BYTES);
+    sodium_memzero(&stored, sizeof stored);
 }
 
 /* --- what opens a link to a replica --- */
@@ -310,15 +325,14 @@ static bool take_key(const char **at, uint8_t key[LINK_KEY_BYTES])
     return end_line(at);
 }
 
-/* After its title. The secret key is not needed once it is mixed. */
+/* After its title. */
 static bool parse_principal(const char *at, struct link_keys *keys)
 {
-    uint8_t secret[LINK_KEY_BYTES], public_key[LINK_KEY_BYTES];
-    const bool whole = take_key(&at, secret) && take_key(&at, keys->public_key) && *at == '\0' &&
-                       mix_static(secret, keys->public_key, keys->psk);
-    crypto_scalarmult_base(public_key, secret);
+    uint8_t public_key[LINK_KEY_BYTES];
+    const bool whole = take_key(&at, keys->secret_key) && take_key(&at, keys->public_key) && *at == '\0' &&
+                       mix_static(keys->secret_key, keys->public_key, keys->psk);
+    crypto_scalarmult_base(public_key, keys->secret_key);
     keys->name = principal_key_name(public_key);
-    sodium_memzero(secret, sizeof secret);
     return whole;
 }
 

@@ -1,4 +1,4 @@
-/* Opening, closing, sending, and what time brings. Receiving is in link_receive.c.
+/* Closing, sending, and what time brings. Opening is in link_handshake.c, and receiving in link_receive.c.
  *
  * Invariants
  * 1. A message reaches the other end's message() once, whole, unaltered, after all that were sent before it (urgent
@@ -10,6 +10,7 @@
  * 4. No more of a lane is sent and not acknowledged than its window admits (window.h). A carrier must be able to hold
  *    LINK_CARRIED_BYTES: a carrier that is full drops frames silently.
  * 5. A frame that fails its seal counts as lost. The gap shows with the next frame, at the latest with a ping.
+ * 6. The secrets of a handshake are erased when the handshake ends, and the keys of a link when the link ends.
  *
  *   state    client                                    replica
  *   CLOSED   link_close was called                     no HELLO yet, or the last link has ended
@@ -46,6 +47,7 @@ struct link *link_new(enum link_side side, const struct link_keys *keys, const s
     if (link == NULL)
         return NULL;
     link->side = side;
+    link->min_protocol = protocol_min();
     take_keys(link, keys);
     link->events = *events;
     link->state = side == LINK_CLIENT ? LINK_OPENING : LINK_CLOSED;
@@ -87,6 +89,11 @@ enum link_state link_state(const struct link *link)
 uint64_t link_key(const struct link *link)
 {
     return link->seal.key;
+}
+
+bool link_is_old(const struct link *link)
+{
+    return link->seal.version == PROTOCOL_OLD;
 }
 
 uint64_t link_received(const struct link *link)
@@ -131,7 +138,7 @@ void link_begin_thin(struct link *link)
 void link_transmit(struct link *link, enum frame_type type, const void *body, size_t len, uint32_t rest)
 {
     uint8_t bytes[LIMIT_FRAME_BYTES];
-    const struct frame frame = {.version = PROTOCOL_VERSION,
+    const struct frame frame = {.version = link->seal.version,
                                 .type = type,
                                 .link = link->seal.link,
                                 .sequence = ++link->sent,
@@ -220,21 +227,21 @@ void link_send_beacon(struct link *link)
 
 void link_retry_at(struct link *link, uint64_t at_ms)
 {
-    link->shaking = false;
+    link_end_handshake(link);
     link->hello_due_ms = at_ms;
 }
 
 void link_establish(struct link *link, const struct seal_keys *seal)
 {
     const bool replaced = link->state == LINK_UP;
-    const struct seal_keys fresh = *seal; /* forget() may wipe what it points to */
+    struct seal_keys fresh = *seal; /* The keys may be a part of the handshake. */
     forget_link(link);
-    link->shaking = false;
+    link_end_handshake(link);
     link->state = LINK_OPENING; /* while down() runs nothing can be sent */
     if (replaced)
         link->events.down(link->events.arg, ERR_IO);
     link->seal = fresh;
-    memcpy(link->hello_nonce, link->handshake.hello + FRAME_HEADER_BYTES, sizeof link->hello_nonce);
+    sodium_memzero(&fresh, sizeof fresh);
     link->sent = link->received = 0;
     link->silent_ms = 0;
     link->last_sent_ms = link->now_ms;
@@ -276,7 +283,7 @@ void link_close(struct link *link, uint64_t now_ms)
     if (link->state == LINK_UP)
         link_transmit(link, FRAME_CLOSE, NULL, 0, ERR_OK);
     forget_link(link);
-    link->shaking = false;
+    link_end_handshake(link);
     link->stopped = link->side == LINK_CLIENT;
     link->state = LINK_CLOSED;
 }
@@ -292,20 +299,12 @@ void link_carrier_lost(struct link *link, uint64_t now_ms)
     }
 }
 
+void link_set_disconnected(struct link *link, bool is_disconnected)
+{
+    link->is_disconnected = is_disconnected;
+}
+
 /* --- keys that change --- */
-
-const struct link_keys *link_keys_in_use(const struct link *link)
-{
-    return link->by_older ? &link->older : &link->keys;
-}
-
-bool link_try_older(struct link *link)
-{
-    link->by_older = link->keys.has_older && !link->by_older;
-    if (link->by_older)
-        link_retry_at(link, link->now_ms);
-    return link->by_older;
-}
 
 void link_set_keys(struct link *link, const struct link_keys *keys, uint64_t now_ms)
 {
@@ -339,7 +338,6 @@ static uint64_t tick_opening(struct link *link)
     if (now_ms < link->hello_due_ms)
         return next_opening_ms(link);
     if (!link->shaking) {
-        handshake_begin(&link->handshake, link_keys_in_use(link));
         link->shaking = true;
         link->shaking_since_ms = now_ms;
         link->hello_delay_ms = LINK_RETRY_MIN_MS;
@@ -347,7 +345,8 @@ static uint64_t tick_opening(struct link *link)
     link->hello_due_ms = now_ms + link->hello_delay_ms;
     if (link->hello_delay_ms < LINK_RETRY_MAX_MS)
         link->hello_delay_ms *= 2;
-    link->events.send(link->events.arg, link->handshake.hello, FRAME_HELLO_BYTES);
+    if (!link->is_disconnected)
+        link_send_hello(link);
     return next_opening_ms(link);
 }
 
@@ -374,7 +373,7 @@ static void tick_shaking(struct link *link)
 {
     if (!link->shaking || link->now_ms - link->shaking_since_ms < LINK_HANDSHAKE_MS)
         return;
-    link->shaking = false;
+    link_end_handshake(link);
     if (link->state == LINK_OPENING)
         link->state = LINK_CLOSED;
 }

@@ -4,10 +4,10 @@
  * Pure of sockets and clocks: frames and the time come in by calls, frames go out by a callback; so a test can put
  * anything between two ends. One thread per link (the caller locks).
  *
- *   client                         replica
- *     HELLO (nonce, ephemeral key) →
- *                                  ← HELLO_ACK (nonce, ephemeral key, proof)
- *     CONFIRM (proof)              →            both are UP; a wrong key shows here and opens nothing
+ *   client                          replica
+ *     HELLO (Noise's first message) →
+ *                                   ← HELLO_ACK (Noise's second message)
+ *     CONFIRM (sealed)              →           both are UP; a replayed HELLO opens nothing
  *     DATA / BATCH / URGENT / PING / CLOSE ↔    each with link id and a sequence number from 1, sealed
  *
  * A gap, silence, a malformed frame or an overflow resets the link: DOWN, and the client begins a new handshake. A
@@ -18,6 +18,7 @@
 
 #include "proto/base/errors.h"
 #include "proto/base/limits.h"
+#include "proto/net/link/protocol.h"
 #include "proto/request.h"
 
 enum { LINK_KEY_BYTES = 32 };
@@ -28,12 +29,13 @@ enum { LINK_CARRIED_BYTES = LIMIT_WINDOW_BYTES + 2 * MIB };
 /* The names by which a client's HELLO tells with which key it comes; any other is that of a principal's own key. */
 enum { KEY_OF_MOUNT = 0, KEY_OF_REPLICA = 1 };
 
-/* What one end must hold. `present` false: no key; both ends must then have none. The mount's key file has `psk` and
- * the replicas' static public key; the replicas' file has the seed of everything. A principal's file has a
- * secret key of its own, of which the replicas know the public half: its psk is what the two static keys make. */
+/* What one end must hold. Without a key, all fields are zeros, and the other end must have no key either. The mount's
+ * key file has `psk` and the replicas' static public key; the replicas' file has the seed of everything. A principal's
+ * file has a secret key of its own, of which the replicas know the public half: its psk is what the two static keys
+ * make. A reload passes this structure to other releases, so its layout is fixed. */
 struct link_keys {
     bool present;
-    bool replica;  /* has `secret_key` */
+    bool replica;  /* `secret_key` is that of the replicas. Otherwise it is a principal's, or zeros. */
     uint64_t name; /* a client's */
     uint8_t psk[LINK_KEY_BYTES];
     uint8_t public_key[LINK_KEY_BYTES];
@@ -60,6 +62,11 @@ int keys_read_content(const char *path, struct link_keys *keys, char content[KEY
 int keys_read(const char *path, struct link_keys *keys, char *text, size_t text_len);
 
 bool keys_equal(const struct link_keys *one, const struct link_keys *other);
+/* Returns whether this is a principal's key without its secret, as a reload from 1.7.0 or earlier passes it on. Such a
+ * key opens only links of PROTOCOL_OLD. */
+bool keys_lack_secret(const struct link_keys *keys);
+/* Takes that secret from the file, if the file can be read and still has this principal's secret. */
+void keys_recover_secret(struct link_keys *keys, const char *path);
 /* The same end's keys by the key before this one. False: there is none. */
 bool keys_older(const struct link_keys *keys, struct link_keys *to);
 /* Whether a link that was opened with the replicas' static key of this name (principal_key_name) may stay. */
@@ -95,19 +102,23 @@ struct link_events {
     /* The link has ended, or an attempt to open it has failed; a client goes on trying. UNREACHABLE: silence, closed by
      * the other end, or no answer to a HELLO within LINK_HANDSHAKE_MS; IO: frames or the carrier were lost; TOO_MANY:
      * a full queue, or the replica has no room for the key; BAD_KEY, BAD_FORMAT (another protocol version). A replica's
-     * end reports BAD_KEY and BAD_FORMAT also for a HELLO it rejected while it was not UP. */
+     * end also reports the code of a HELLO that it rejects while it is not UP. */
     void (*down)(void *arg, int code);
     void (*message)(void *arg, const void *message, size_t len); /* in order, each once; borrowed */
     /* A replica's end: whether the key of this name is valid, and the public half of a principal's. NULL: only that of
      * KEY_OF_MOUNT is. It is asked for each of the replica's own keys, whose public half is in public_key at the call.
-     * Returns ERR_OK, ERR_BAD_KEY, or ERR_UNKNOWN_KEY if the replica may have missed the key. */
+     * Returns ERR_OK, ERR_BAD_KEY, ERR_TOO_MANY, or ERR_UNKNOWN_KEY if the replica may have missed the key. */
     int (*key)(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES]);
+    /* Returns the id of this end's cluster, or NULL. The callback may be NULL too. A replica names its cluster when it
+     * cannot decrypt a HELLO. A client that belongs to another cluster then gets OTHER_CLUSTER in place of BAD_KEY. */
+    const uint8_t *(*cluster)(void *arg);
 };
 
 struct link;
 struct window_budget;
 
-/* keys and events are copied. NULL: no memory. A LINK_CLIENT sends its HELLO at the first link_tick. */
+/* keys and events are copied. NULL: no memory. A LINK_CLIENT sends its HELLO at the first link_tick. The link keeps
+ * the present protocol_min. */
 struct link *link_new(enum link_side side, const struct link_keys *keys, const struct link_events *events);
 void link_free(struct link *link); /* no callback is called */
 /* Makes a new link's window count towards a budget (window.h), which must outlive the link. */
@@ -133,12 +144,16 @@ uint64_t link_tick(struct link *link, uint64_t now_ms);
 /* The carrier has a new connection, so that frames may be missing: a client's link that is UP goes down and opens
  * again with the next link_tick, without waiting for a gap or silence to show. */
 void link_carrier_lost(struct link *link, uint64_t now_ms);
+/* While the carrier has no connection, a client makes no HELLO, and only reports that its attempts fail. So the death
+ * of a replica costs its clients no exchange of keys in vain. */
+void link_set_disconnected(struct link *link, bool is_disconnected);
 /* Says goodbye to the other end and closes, without down(); a client's link stays CLOSED. */
 void link_close(struct link *link, uint64_t now_ms);
 /* Says goodbye to the other end, without down(); opens again as after any other end. Nothing if not UP. */
 void link_drop(struct link *link, uint64_t now_ms);
 enum link_state link_state(const struct link *link);
 uint64_t link_key(const struct link *link);      /* a replica's end that is UP: the name of the client's key */
+bool link_is_old(const struct link *link);       /* It is UP with PROTOCOL_OLD. */
 uint64_t link_received(const struct link *link); /* genuine frames, since it is UP */
 /* Returns the shortest recent time until a message was acknowledged, or UINT64_MAX if none was. It can exceed the round
  * trip by LINK_ACK_MS. */

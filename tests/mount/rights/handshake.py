@@ -1,4 +1,6 @@
-"""handshake.py PORT KEY CASE [CODE] - plays one case against replica 1 on loopback. KEY is a key file, or `none`."""
+"""handshake.py PORT VERSIONS KEY CASE [CODE [CLUSTER]] - plays one case against replica 1 on loopback.
+
+VERSIONS is a list with commas. KEY is a key file, or `none`. CLUSTER is the id that a REJECT must name."""
 import os
 import socket
 import struct
@@ -27,17 +29,24 @@ def flip(frame, offset):
     return frame[:offset] + bytes([frame[offset] ^ 1]) + frame[offset + 1:]
 
 
+def of_version_4(frame):
+    return frame[:2] + b'\x04' + frame[3:]
+
+
 class Client:
-    def __init__(self, connection, key):
-        self.connection, self.key = connection, key
+    def __init__(self, connection, version, key):
+        self.connection, self.version, self.key = connection, version, key
         self.input = connection.makefile('rb')
-        self.e = os.urandom(32)
-        self.hello = spec.make_hello(key, os.urandom(16), self.e)
+        self.handshake = self.begin(key)
+        self.hello = self.handshake.hello
         self.link = self.derived = None
         self.received = 0
         self.began, self.limit_s = time.monotonic(), HANDSHAKE_S
         connection.sendall(bytes.fromhex('0053500000300000'))
         expect(self.read(8).hex(), '0053500000310000')
+
+    def begin(self, key):
+        return spec.Handshake(key, os.urandom(32)) if self.version == 3 else spec.OldHandshake(key, os.urandom(32), os.urandom(16))
 
     def read(self, length):
         data = self.input.read(length)
@@ -55,14 +64,15 @@ class Client:
         return self.read(length - 4)
 
     def sealed(self, frame_type, sequence, content=b'', rest=0):
-        return spec.seal(self.derived.to_replica, spec.pack_header(frame_type, self.link, sequence, self.received, rest), content)
+        head = spec.pack_header(self.version, frame_type, self.link, sequence, self.received, rest)
+        return spec.seal(self.derived.to_replica, head, content)
 
     def receive_sealed(self, skip=PING):
         while True:
             frame = self.receive()
             head = header(frame)
             self.received += 1
-            expect((head.magic, head.version, head.link, head.sequence), (b'PF', 2, self.link, self.received))
+            expect((head.magic, head.version, head.link, head.sequence), (b'PF', self.version, self.link, self.received))
             content = spec.unseal(self.derived.to_client, frame)
             if head.type != skip:
                 return head, content
@@ -70,10 +80,9 @@ class Client:
     def greet(self):
         self.send(self.hello)
         ack = self.receive()
-        self.link = header(ack).link
         expect(header(ack).type, spec.HELLO_ACK)
-        expect(ack, spec.expected_ack(self.key, self.e, self.hello, self.link, ack[32:48], ack[48:80]))
-        self.derived = spec.derive(self.key, self.e, self.hello, ack)
+        self.derived = self.derived or self.handshake.finish(ack)
+        self.link = self.derived.link
         return ack
 
     def open(self):
@@ -95,13 +104,13 @@ class Client:
         head, _ = self.receive_sealed()
         expect((head.type, head.rest), (CLOSE, code))
 
-    def expect_refusal(self, hello, code):
+    def expect_refusal(self, hello, code, cluster=None):
         self.send(hello)
-        expect(self.receive(), spec.expected_reject(hello, code))
+        expect(self.receive(), spec.expected_reject(hello, code, cluster))
 
     def expect_no_link(self):
         # The replica drops frames until it has freed the ended link. The refusal of a HELLO shows that a frame was dropped.
-        marker = flip(self.hello[:48], 2)
+        marker = of_version_4(self.hello[:48])
         while True:
             self.send(self.sealed(PING, 2), marker)
             frame = self.receive()
@@ -116,13 +125,36 @@ def status(client):
     client.expect_status()
 
 
-def refused(client, code):
-    client.expect_refusal(client.hello, int(code))
+def refused(client, code, cluster=''):
+    client.expect_refusal(client.hello, int(code), bytes.fromhex(cluster) if client.version == 3 else None)
 
 
 def other_version(client):
     # The checksum is wrong too, which shows the order of the checks.
-    client.expect_refusal(flip(client.hello, 2), 24)
+    client.expect_refusal(of_version_4(client.hello), 24)
+
+
+def wrong_secret(client):
+    key = client.key._replace(psk=os.urandom(32), c=client.key.c and os.urandom(32))
+    client.expect_refusal(client.begin(key).hello, 25)
+
+
+def other_name(client):
+    client.expect_refusal(client.begin(client.key._replace(name=0 if client.key.name else 1)).hello, 25)
+
+
+def wrong_tag(client, cluster):
+    client.expect_refusal(spec.frame_hello(client.key, flip(client.hello, 135)[32:]), 25, bytes.fromhex(cluster))
+
+
+def zero_point(client, cluster):
+    client.expect_refusal(spec.frame_hello(client.key, bytes(32) + client.hello[64:]), 25, bytes.fromhex(cluster))
+
+
+def both_hellos(client):
+    client.send(spec.OldHandshake(client.key, os.urandom(32), os.urandom(16), sequence=3).hello)
+    client.hello = spec.frame_hello(client.key, client.hello[32:], spec.QUIET_HELLO)
+    status(client)
 
 
 def wrong_mac(client):
@@ -130,13 +162,14 @@ def wrong_mac(client):
 
 
 def wrong_rest(client):
-    client.expect_refusal(spec.sign_hello(client.key, flip(client.hello, 28)), 25)
+    client.expect_refusal(spec.sign_old_hello(client.key, flip(client.hello, 28)), 25)
 
 
 def damaged_hello(client):
-    other = spec.make_hello(client.key, os.urandom(16), client.e)
-    client.send(flip(other, 20), flip(other, 95), spec.with_checksum(other[:-1]), spec.with_checksum(other + b'\0'),
-                spec.sign_hello(client.key, other[:48] + bytes(32)))
+    other = client.begin(client.key).hello
+    client.send(flip(other, 20), flip(other, 95), spec.with_checksum(other[:-1]), spec.with_checksum(other + b'\0'))
+    if client.version == 2:
+        client.send(spec.sign_old_hello(client.key, other[:48] + bytes(32)))
     # The replica answers in order, so an answer to any of those frames would come before the HELLO_ACK.
     status(client)
 
@@ -184,7 +217,7 @@ def gap(client):
 
 def false_acknowledgement(client):
     client.open()
-    client.send(spec.seal(client.derived.to_replica, spec.pack_header(PING, client.link, 2, 1000)))
+    client.send(spec.seal(client.derived.to_replica, spec.pack_header(client.version, PING, client.link, 2, 1000)))
     client.expect_close(24)
 
 
@@ -208,17 +241,18 @@ def silence(client):
     assert time.monotonic() - client.began > SILENCE_S
 
 
-def main(port, key_file, case, *arguments):
+def play(port, version, key_file, case, *arguments):
     key = spec.NO_KEY if key_file == 'none' else spec.parse_key(Path(key_file).read_text())
     deadline = time.monotonic() + PATIENCE_S
     # Only the clock begins a case again, and does so before the late frame is looked at. A wrong frame always fails the case.
     while True:
         with socket.create_connection(('127.0.0.1', int(port)), PATIENCE_S) as connection:
             try:
-                return globals()[case](Client(connection, key), *arguments)
+                return globals()[case](Client(connection, int(version), key), *arguments)
             except Stalled:
                 if time.monotonic() > deadline:
                     raise
 
 
-main(*sys.argv[1:])
+for each in sys.argv[2].split(','):
+    play(sys.argv[1], each, *sys.argv[3:])

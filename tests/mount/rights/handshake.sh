@@ -1,22 +1,25 @@
 #!/bin/bash
 # The section "The link" of proto/README.md is enough to write a client. A Python client that follows that text gives the bytes
-# of proto/link_vectors.txt, opens a link to pactd with each kind of key, and finds the rules that the text states.
+# of proto/link_vectors.txt, opens a link to pactd with each kind of key and protocol version, and finds the rules that the text states.
 # Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 
-python3 -c 'import cryptography' 2>/dev/null || skip "python3-cryptography is not installed"
+python3 -c 'import dissononce' 2>/dev/null || skip "python3-dissononce is not installed"
 HERE=$(dirname "$0")
 VECTORS=$HERE/../../../proto/link_vectors.txt
 KEYS=$WORK/keys
 
-play() { python3 -B "$HERE/handshake.py" "$PORT" "$@"; }
+play_version() { python3 -B "$HERE/handshake.py" "$PORT" "$@"; }
+play() { play_version 3,2 "$@"; }
 vectors_agree() { python3 -B "$HERE/handshake_vectors.py" "$VECTORS" | diff "$VECTORS" -; }
-as_owner() { "$PACT_BIN/pactctl" -s "$SERVERS" -k "$KEYS/replica.key" "$@"; }
+as_owner() { "$PACT_BIN/pactctl" -s "$SERVERS" ${KEYS:+-k "$KEYS/replica.key"} "$@"; }
 start_leader() {
     start_pactd "$@"
     CLIENT_PORTS[1]=$PORT
     eventually leads 1 || fail "the replica does not lead"
+    eventually as_owner ls / || fail "the cluster has no id"
+    CLUSTER=$(as_owner --json status | jq -r .cluster)
 }
 
 check "the vectors follow from the text" vectors_agree
@@ -28,21 +31,21 @@ start_leader --key "$KEYS/replica.key"
 check "a principal gets a key" as_owner grant --key-out "$KEYS/team.key" team / r
 for key in mount replica team; do
     check "$key.key gets the status" play "$KEYS/$key.key" status
-    check "a wrong mac is refused for $key.key" play "$KEYS/$key.key" wrong_mac
+    check "a wrong secret is refused for $key.key" play "$KEYS/$key.key" wrong_secret
+    check "$key.key cannot claim another name" play "$KEYS/$key.key" other_name
 done
 for key in mount replica; do
-    check "another cluster's $key.key is refused" play "$WORK/other/$key.key" refused 25
+    check "another cluster's $key.key is refused" play "$WORK/other/$key.key" refused 25 "$CLUSTER"
 done
 sed '2y/0123456789abcdef/123456789abcdef0/' "$KEYS/team.key" >"$WORK/unknown.key"
 check "an unknown principal is refused" play "$WORK/unknown.key" refused 25
-check "a client without a key is refused" play none refused 25
+check "a client without a key is refused" play none refused 25 "$CLUSTER"
 
 while read -r name rule; do
     check "$rule" play "$KEYS/mount.key" "$name"
 done <<'END'
 other_version          another version is refused
-wrong_rest             a HELLO that denies its key is refused
-damaged_hello          a HELLO with a wrong checksum, a wrong length or a zero point is dropped
+damaged_hello          a HELLO with a wrong checksum or length is dropped
 repeated_hello         a repeated HELLO gets the same answer, and none once the link is open
 no_confirm             no message is accepted before CONFIRM
 close                  CLOSE ends the link
@@ -54,6 +57,11 @@ urgent                 URGENT overtakes an unfinished message
 batch                  each message of a BATCH is answered
 silence                a silent link ends
 END
+check "a HELLO with a wrong tag is refused" play_version 3 "$KEYS/mount.key" wrong_tag "$CLUSTER"
+check "a HELLO with a zero point is refused" play_version 3 "$KEYS/mount.key" zero_point "$CLUSTER"
+check "of two HELLOs, that of version 3 is answered" play_version 3 "$KEYS/mount.key" both_hellos
+check "version 2 refuses a wrong mac" play_version 2 "$KEYS/mount.key" wrong_mac
+check "version 2 refuses a HELLO that denies its key" play_version 2 "$KEYS/mount.key" wrong_rest
 
 check "a new seed is made" as_owner keygen --after "$KEYS/replica.key" "$WORK/next"
 stop_pactd
@@ -62,10 +70,14 @@ for key in next/replica keys/replica keys/mount keys/team; do
     check "$key.key gets the status of a replica with two seeds" play "$WORK/$key.key" status
 done
 stop_pactd
+start_leader --key "$WORK/next/replica.key" --min-protocol 3
+check "min-protocol 3 refuses version 2" play_version 2 "$KEYS/mount.key" refused 24
+check "and serves version 3" play_version 3 "$KEYS/mount.key" both_hellos
+stop_pactd
 
 KEYS='' DATA=$WORK/keyless
 start_leader
 check "a replica without a key gives the status" play none status
-check "that replica refuses a client with a key" play "$WORK/keys/mount.key" refused 25
+check "that replica refuses a client with a key" play "$WORK/keys/mount.key" refused 25 "$CLUSTER"
 stop_pactd
 finish

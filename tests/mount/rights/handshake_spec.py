@@ -1,20 +1,25 @@
 """A second implementation of the link's keys, handshake and frames, without I/O.
 
-It follows the section "The link" of proto/README.md, and uses its names. Change it from that text, never from the C code."""
+It follows the section "The link" of proto/README.md, and uses its names. Change it from that text, never from the C code.
+Noise itself is Debian's dissononce."""
 import struct
 from collections import namedtuple
 from hashlib import blake2b
 
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
 from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
+from dissononce.dh.x25519.private import PrivateKey
+from dissononce.extras.dh.dangerous.dh_nogen import NoGenDH
+from dissononce.extras.meta.protocol.factory import NoiseProtocolFactory
 
-HELLO, HELLO_ACK, REJECT, CONFIRM, DATA, URGENT, PING, CLOSE, BATCH = range(1, 10)
+QUIET_HELLO, HELLO, HELLO_ACK, REJECT, CONFIRM, DATA, URGENT, PING, CLOSE, BATCH = range(10)
+PROLOGUE = b'pactfs link 3'
 HEADER = struct.Struct('<2sBBQQQI')
 STATUS_REQUEST = bytes.fromhex('6a00')
 
 Header = namedtuple('Header', 'magic version type link sequence acknowledged rest')
-Key = namedtuple('Key', 'name psk S')
-Derived = namedtuple('Derived', 'proof to_replica to_client')
+Key = namedtuple('Key', 'name psk S c', defaults=[None])
+Derived = namedtuple('Derived', 'link to_replica to_client')
 NO_KEY = Key(0, bytes(32), None)
 
 
@@ -56,11 +61,11 @@ def replica_key(seed):
 
 
 def principal_key(c, S):
-    return Key(number(public(c)[:8]), digest(32, dh(c, S), b'pactfs principal'), S)
+    return Key(number(public(c)[:8]), digest(32, dh(c, S), b'pactfs principal'), S, c)
 
 
-def pair_key(seed, low, high):
-    return mount_key(digest(32, static_secret(seed), struct.pack('<II', low, high)))
+def pair_seed(seed, low, high):
+    return digest(32, static_secret(seed), struct.pack('<II', low, high))
 
 
 def parse_key(text):
@@ -72,37 +77,17 @@ def parse_key(text):
     }[title](*map(bytes.fromhex, lines))
 
 
-def pack_header(frame_type, link, sequence=0, acknowledged=0, rest=0):
-    return HEADER.pack(b'PF', 2, frame_type, link, sequence, acknowledged, rest)
+def pack_header(version, frame_type, link=0, sequence=0, acknowledged=0, rest=0):
+    return HEADER.pack(b'PF', version, frame_type, link, sequence, acknowledged, rest)
 
 
 def header(frame):
     return Header(*HEADER.unpack_from(frame))
 
 
-def make_hello(key, nonce, e):
-    start = pack_header(HELLO, key.name, rest=key.S is not None) + nonce + public(e)
-    return sign_hello(key, start)
-
-
-def sign_hello(key, hello):
-    mac = digest(16, kdf(32, key.psk, 1, b'pactlink'), hello[:20] + bytes(8) + hello[28:80])
-    return with_checksum(hello[:80] + mac)
-
-
-def derive(key, e, hello, ack):
-    es = dh(e, key.S) if key.S else bytes(32)
-    master = digest(32, key.psk, dh(e, ack[48:80]) + es + hello + ack[:20] + ack[28:80])
-    return Derived(kdf(16, master, 2, b'pactlink'), kdf(32, master, 3, b'pactlink'), kdf(32, master, 4, b'pactlink'))
-
-
-def expected_ack(key, e, hello, link, nonce, R):
-    start = pack_header(HELLO_ACK, link, number(hello[32:40])) + nonce + R
-    return with_checksum(start + derive(key, e, hello, start).proof)
-
-
-def expected_reject(hello, code):
-    return with_checksum(pack_header(REJECT, 0, rest=code) + hello[32:48])
+def expected_reject(hello, code, cluster=None):
+    cluster_hash = number(digest(16, b'', cluster)[:8]) | 1 if cluster else 0
+    return with_checksum(pack_header(2, REJECT, sequence=cluster_hash, rest=code) + hello[32:48])
 
 
 def seal(key, head, content=b''):
@@ -111,3 +96,79 @@ def seal(key, head, content=b''):
 
 def unseal(key, frame):
     return ChaCha20Poly1305(key).decrypt(bytes(4) + frame[12:20], frame[32:], frame[:32])
+
+
+# --- protocol version 3 ---
+
+def noise_state(prologue, secret, responder, psk, ephemeral):
+    """Returns the state of an initiator, or that of a responder if `responder` is None."""
+    protocol = NoiseProtocolFactory().get_noise_protocol('Noise_IKpsk2_25519_ChaChaPoly_BLAKE2b')
+    state = protocol.create_handshakestate(dh=NoGenDH(protocol.dh, PrivateKey(ephemeral)))
+    state.initialize(protocol.pattern, responder is not None, prologue, s=protocol.dh.generate_keypair(PrivateKey(secret)),
+                     rs=responder and protocol.dh.create_public(responder), psks=(psk,))
+    return state
+
+
+def noise_secrets(key):
+    """Returns the client's static secret, and Noise's psk."""
+    return (key.c, bytes(32)) if key.c else (kdf(32, key.psk, 5, b'pactlink'), kdf(32, key.psk, 6, b'pactlink'))
+
+
+def frame_hello(key, message, frame_type=HELLO):
+    hint = digest(16, key.S or public(bytes(32)), message)[:8]
+    return with_checksum(pack_header(3, frame_type, sequence=number(hint)) + message)
+
+
+def frame_ack(hello, message):
+    return with_checksum(pack_header(3, HELLO_ACK, sequence=number(hello[32:40])) + message)
+
+
+def make_ack(key, s, hello, link, r):
+    state, message = noise_state(PROLOGUE, s, None, noise_secrets(key)[1], r), bytearray()
+    state.read_message(hello[32:], bytearray())
+    state.write_message(struct.pack('<QQ', link, 0), message)
+    return frame_ack(hello, bytes(message))
+
+
+class Handshake:
+    """The client's side. `hello` is its first frame, and `finish` checks the answer."""
+    version = 3
+
+    def __init__(self, key, e):
+        secret, psk = noise_secrets(key)
+        self.state, message = noise_state(PROLOGUE, secret, key.S or public(bytes(32)), psk, e), bytearray()
+        self.state.write_message(struct.pack('<Q', key.name), message)
+        self.hello = frame_hello(key, bytes(message))
+
+    def finish(self, ack):
+        payload = bytearray()
+        to_replica, to_client = self.state.read_message(ack[32:], payload)
+        assert ack == frame_ack(self.hello, ack[32:]) and payload[8:] == bytes(8)
+        return Derived(number(payload[:8]), to_replica._key, to_client._key)
+
+
+# --- protocol version 2 ---
+
+def sign_old_hello(key, hello):
+    mac = digest(16, kdf(32, key.psk, 1, b'pactlink'), hello[:20] + bytes(8) + hello[28:80])
+    return with_checksum(hello[:80] + mac)
+
+
+class OldHandshake:
+    version = 2
+
+    def __init__(self, key, e, nonce, sequence=0):
+        self.key, self.e = key, e
+        self.hello = sign_old_hello(key, pack_header(2, HELLO, key.name, sequence, rest=key.S is not None) + nonce + public(e))
+
+    def master(self, ack):
+        es = dh(self.e, self.key.S) if self.key.S else bytes(32)
+        return digest(32, self.key.psk, dh(self.e, ack[48:80]) + es + self.hello + ack[:20] + ack[28:80])
+
+    def expected_ack(self, link, nonce, R):
+        start = pack_header(2, HELLO_ACK, link, number(self.hello[32:40])) + nonce + R
+        return with_checksum(start + kdf(16, self.master(start), 2, b'pactlink'))
+
+    def finish(self, ack):
+        assert ack == self.expected_ack(header(ack).link, ack[32:48], ack[48:80])
+        return Derived(header(ack).link, *(kdf(32, self.master(ack), i, b'pactlink') for i in (3, 4)))

@@ -8,31 +8,36 @@ inputs = Path(sys.argv[1]).read_text().partition('\n\nmount.')[0]
 lines = (line.split() for line in inputs.splitlines() if line and not line.startswith('#'))
 given = {name: bytes.fromhex(value) for name, value in lines}
 seed, e, link = given['seed'], given['e'], spec.number(given['link'])
+pair_seed = spec.pair_seed(seed, spec.number(given['low']), spec.number(given['high']))
+# Each kind has the client's key, and the replica's static secret.
 keys = {
-    'mount': spec.mount_key(seed),
-    'replica': spec.replica_key(seed),
-    'principal': spec.principal_key(given['c'], spec.mount_key(seed).S),
-    'none': spec.NO_KEY,
-    'pair': spec.pair_key(seed, spec.number(given['low']), spec.number(given['high'])),
+    'mount': (spec.mount_key(seed), spec.static_secret(seed)),
+    'replica': (spec.replica_key(seed), spec.static_secret(seed)),
+    'principal': (spec.principal_key(given['c'], spec.mount_key(seed).S), spec.static_secret(seed)),
+    'none': (spec.NO_KEY, bytes(32)),
+    'pair': (spec.mount_key(pair_seed), spec.static_secret(pair_seed)),
 }
 
-print(inputs)
-for kind, key in keys.items():
-    hello = spec.make_hello(key, given['client_nonce'], e)
-    ack = spec.expected_ack(key, e, hello, link, given['replica_nonce'], spec.public(given['r']))
-    derived = spec.derive(key, e, hello, ack)
-    results = {
-        'psk': key.psk,
-        'S': key.S,
-        'HELLO': hello,
-        'HELLO_ACK': ack,
-        'to_replica': derived.to_replica,
-        'to_client': derived.to_client,
-        'CONFIRM': spec.seal(derived.to_replica, spec.pack_header(spec.CONFIRM, link, 1)),
-        'DATA': spec.seal(derived.to_replica, spec.pack_header(spec.DATA, link, 2), given['message']),
-        'PING': spec.seal(derived.to_client, spec.pack_header(spec.PING, link, 1, 1)),
-    }
-    print()
+
+def print_results(prefix, **results):
     for name, value in results.items():
         if value:
-            print(f'{kind}.{name} {value.hex()}')
+            print(f'{prefix}.{name} {value.hex()}')
+
+
+def print_link(prefix, handshake, ack):
+    _, to_replica, to_client = handshake.finish(ack)
+    print_results(prefix, HELLO=handshake.hello, HELLO_ACK=ack, to_replica=to_replica, to_client=to_client,
+                  CONFIRM=spec.seal(to_replica, spec.pack_header(handshake.version, spec.CONFIRM, link, 1)),
+                  DATA=spec.seal(to_replica, spec.pack_header(handshake.version, spec.DATA, link, 2), given['message']),
+                  PING=spec.seal(to_client, spec.pack_header(handshake.version, spec.PING, link, 1, 1)))
+
+
+print(inputs)
+for kind, (key, s) in keys.items():
+    print()
+    print_results(kind, psk=key.psk, S=key.S)
+    new = spec.Handshake(key, e)
+    print_link(kind, new, spec.make_ack(key, s, new.hello, link, given['r']))
+    old = spec.OldHandshake(key, e, given['client_nonce'])
+    print_link(f'{kind}.2', old, old.expected_ack(link, given['replica_nonce'], spec.public(given['r'])))
