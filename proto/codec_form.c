@@ -220,7 +220,8 @@ static int check_status(const struct message_status *status)
         return ERR_TOO_BIG;
     for (size_t i = 0; i < status->member_count; i++) {
         const struct message_member *member = &status->members[i];
-        if (member->role.len > LIMIT_TEXT_BYTES || member->address.len > LIMIT_TEXT_BYTES)
+        if (member->role.len > LIMIT_TEXT_BYTES || member->address.len > LIMIT_TEXT_BYTES ||
+            member->old_client_address.len > LIMIT_ADDRESS_BYTES)
             return ERR_TOO_BIG;
     }
     return ERR_OK;

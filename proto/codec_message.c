@@ -32,6 +32,7 @@ static void map_attach(struct mapping *mapping, struct message_attach *ours, Pac
     MAP(knows_principal);
     MAP(bodies_from);
     MAP(begins_thin);
+    MAP(is_command);
     MAP(knows_content);
 }
 
@@ -143,6 +144,15 @@ static void map_member(struct mapping *mapping, struct message_member *ours, Pac
     MAP(delay_ms);
     MAP(tree_room_bytes);
     map_id_set(mapping, &ours->cut_links, &wire->cut_links);
+    MAP(has_old_link);
+    MAP(old_clients);
+    MAP(old_client_address);
+    MAP(old_client_ns);
+}
+
+static void map_status_request(struct mapping *mapping, struct message_status_request *ours, Pact__StatusRequest *wire)
+{
+    MAP(lists_old_clients);
 }
 
 static void map_status(struct mapping *mapping, struct message_status *ours, Pact__Status *wire)
@@ -172,6 +182,9 @@ static void map_status(struct mapping *mapping, struct message_status *ours, Pac
     MAP(tree_default_bytes);
     MAP(tree_limit_is_set);
     MAP(zookeeper);
+    MAP(min_protocol);
+    MAP_NUMBER_LIST(old_hosts, old_host_count);
+    MAP_NUMBER_LIST(old_sessions, old_session_count);
 }
 
 static void map_query(struct mapping *mapping, struct message_query *ours, Pact__Query *wire)
@@ -244,6 +257,9 @@ static void map_message(struct mapping *mapping, void *plain, void *packed)
     case MESSAGE_SYNCED:
         MAP_MESSAGE(sync, sync);
         break;
+    case MESSAGE_STATUS:
+        MAP_MESSAGE_AS(status_request, status, status_request);
+        break;
     case MESSAGE_STATUS_REPLY:
         MAP_MESSAGE_AS(status, status_reply, status);
         break;
@@ -254,11 +270,10 @@ static void map_message(struct mapping *mapping, void *plain, void *packed)
         MAP_MESSAGE(answer, answer);
         break;
     case MESSAGE_SNAPSHOT_END:
-    case MESSAGE_STATUS:
     case MESSAGE_RESEND:
     case MESSAGE_DETACH:
     case MESSAGE_DETACHED:
-        CREATE_INNER(wire->status, empty); /* all members of the union are pointers in one place */
+        CREATE_INNER(wire->resend, empty); /* all members of the union are pointers in one place */
         break;
     }
 }

@@ -76,6 +76,7 @@ struct message_attach {
     struct bytes host;
     struct bytes release; /* the version of the client's program; empty if the client is too old to tell */
     uint32_t pid;
+    bool is_command;      /* The client is pactctl, and not a mount. */
     bool knows_withheld;  /* The client understands withheld content. Otherwise such a file appears empty. */
     bool knows_principal; /* The view can receive the permissions of its own principal. */
     bool knows_content;   /* its view can have a large file without the content, and asks for it by SUBSCRIBE_CONTENT */
@@ -198,6 +199,15 @@ struct message_member {
     uint32_t slow;              /* a set of enum member_slow */
     uint32_t delay_ms; /* for how long its work waits (replica/runtime/loop/progress.h); 0 also if that is not known */
     struct id_set cut_links; /* The leader reaches these members, but this member does not. */
+    /* These four fields show who uses protocol version 2. */
+    bool has_old_link;               /* The link between this member and the replica that answers does. */
+    uint32_t old_clients;            /* So many clients of this member do. */
+    struct bytes old_client_address; /* It is that of the newest one, or else of the last one that left; or empty. */
+    int64_t old_client_ns;           /* When such a client last came or left; 0: none has since the member's start. */
+};
+
+struct message_status_request {
+    bool lists_old_clients; /* The answer is to have old_hosts and old_sessions. */
 };
 
 /* What a replica offers to ZooKeeper's clients. */
@@ -237,6 +247,11 @@ struct message_status {
     bool tree_limit_is_set;
     uint32_t zookeeper;        /* enum zookeeper_feature */
     uint64_t file_limit_bytes; /* state_file_limit; 0 from an older replica */
+    uint32_t min_protocol;     /* 0 from a replica that knows only protocol version 2 */
+    /* This replica's clients with protocol version 2: their host's id if they use its own key, or else their session.
+     */
+    const uint64_t *old_hosts, *old_sessions;
+    size_t old_host_count, old_session_count;
 };
 
 struct message_query {
@@ -266,9 +281,10 @@ struct message {
         struct message_unsubscribe unsubscribe;
         struct message_entries entries;
         struct message_submit submit;
-        struct message_heartbeat heartbeat; /* and HEARTBEAT_ACK */
-        struct message_sync sync;           /* and SYNCED */
-        struct message_status status;       /* STATUS_REPLY; STATUS has no fields */
+        struct message_heartbeat heartbeat;           /* and HEARTBEAT_ACK */
+        struct message_sync sync;                     /* and SYNCED */
+        struct message_status status;                 /* STATUS_REPLY */
+        struct message_status_request status_request; /* STATUS */
         struct message_query query;
         struct message_answer answer;
     };

@@ -29,6 +29,7 @@ static struct learner *make_learner(const struct client_options *options, struct
     assert(code == ERR_OK);
     const struct learner_options learner_options = {
         .observer = options->observer || options->asks_only,
+        .is_command = options->is_command,
         .ends_with_key = options->ends_with_key,
         .view = options->view != NULL,
         .knows_content = options->content_at_open,
@@ -245,6 +246,12 @@ const char *client_ready_text(const struct link_keys *keys, int code)
         return "a key is needed: mount.key of `pactctl keygen` (pactctl --key FILE, pactfs -o key=FILE)";
     if (code == ERR_BAD_KEY)
         return "the key does not match, or was revoked";
+    if (code == ERR_BAD_FORMAT && keys_lack_secret(keys))
+        return "protocol version 3 needs the key's secret, which release 1.7.0 did not pass on: make the key file "
+               "readable";
+    if (code == ERR_BAD_FORMAT && protocol_min() > PROTOCOL_OLD)
+        return "not understood: another format or version; PACTFS_MIN_PROTOCOL=3 needs replicas "
+               "of " PROTOCOL_FIRST_RELEASE " or later";
     if (code == ERR_ACCESS)
         return "the key does not open the whole tree: pactctl principals, with one that does, says what it opens";
     if (code == ERR_TOO_MANY)

@@ -84,7 +84,8 @@ struct client_options {
     uint32_t grace_ms;                          /* How long after its timeout the session is held in doubt. */
     /* How long after its start an outage is tolerated (enum client_outage). Up to NO_LEADER_GRACE_MS, none is. */
     uint32_t outage_wait_ms;
-    bool observer; /* no session: no writes */
+    bool observer;   /* no session: no writes */
+    bool is_command; /* as in struct message_attach */
     /* The client closes when a replica says that the key has ended, in place of trying that key on other links. */
     bool ends_with_key;
     bool asks_only; /* nor a tree: client_query alone */
@@ -262,5 +263,7 @@ void client_ask(struct client *client, client_told told, void *arg);
 struct buffer;
 int client_status(const char *address, const struct link_keys *keys, uint32_t timeout_ms, struct buffer *reply,
                   char *text, size_t text_len);
+int client_status_with(const char *address, const struct link_keys *keys, struct message_status_request request,
+                       uint32_t timeout_ms, struct buffer *reply, char *text, size_t text_len);
 
 #endif

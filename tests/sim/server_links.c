@@ -19,6 +19,7 @@ struct peer {
     uint64_t key;
     void *data;
     bool closing;
+    bool is_old;         /* as peer_is_old */
     size_t queued;       /* bytes that count as not acknowledged */
     uint64_t drained_us; /* when the queued bytes count as acknowledged */
 };
@@ -28,6 +29,7 @@ struct port {
     struct port_events events;
     struct peer *peers[MOUNTS_MAX]; /* the peers whose links are up; a MAIL_DOWN owns each other peer */
     struct mail *box;
+    uint32_t old_count; /* of the old peers that the replica was told of */
 };
 
 struct mesh_link {
@@ -95,10 +97,13 @@ static bool is_linked(const struct peer *peer)
 static void welcome(struct port *port, struct peer *peer, uint64_t now_ms)
 {
     uint8_t public_key[LINK_KEY_BYTES];
-    if (port->events.key(port->events.arg, peer->key, public_key) == ERR_OK)
-        port->events.up(port->events.arg, peer);
-    else
+    if (port->events.key(port->events.arg, peer->key, public_key) != ERR_OK) {
         peer_close(peer, now_ms);
+        return;
+    }
+    peer->is_old = carrier_has_old_end(port->server->cluster, port->server->index, SERVERS_MAX + peer->mount);
+    port->old_count += peer->is_old;
+    port->events.up(port->events.arg, peer);
 }
 
 uint64_t port_run(struct port *port, uint64_t now_ms, size_t budget, bool *more)
@@ -111,11 +116,13 @@ uint64_t port_run(struct port *port, uint64_t now_ms, size_t budget, bool *more)
             welcome(port, peer, now_ms);
         } else if (mail.kind == MAIL_DOWN) {
             port->events.down(port->events.arg, peer, peer->closing ? ERR_OK : ERR_UNREACHABLE);
+            port->old_count -= peer->is_old;
             free(peer);
         } else if (!peer->closing) {
             port->events.message(port->events.arg, peer, mail.packet->bytes, mail.packet->len);
         }
     }
+    assert(((const struct replica *)port->events.arg)->mounts.old_links.clients.count == port->old_count);
     return UINT64_MAX;
 }
 
@@ -182,6 +189,11 @@ void peer_address(const struct peer *peer, char *to, size_t cap)
 uint64_t peer_key(const struct peer *peer)
 {
     return peer->key;
+}
+
+bool peer_is_old(const struct peer *peer)
+{
+    return peer->is_old;
 }
 
 void peer_set_data(struct peer *peer, void *data)
@@ -380,6 +392,12 @@ struct link_load mesh_load(const struct mesh *mesh, uint32_t peer)
     if (!mesh->server->cluster->carriers)
         return (struct link_load){0};
     return carrier_load(mesh->server->cluster, mesh->server->index, machine_of(mesh, peer));
+}
+
+bool mesh_is_old(const struct mesh *mesh, uint32_t peer)
+{
+    const unsigned machine = machine_of(mesh, peer);
+    return machine < SERVERS_MAX && carrier_has_old_end(mesh->server->cluster, mesh->server->index, machine);
 }
 
 void mesh_send_beacons(struct mesh *mesh)

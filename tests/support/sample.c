@@ -418,6 +418,7 @@ static void sample_attach(struct sample *sample, struct message_attach *to)
     to->knows_principal = coin(sample);
     to->release = sample_bytes(sample, LIMIT_RELEASE_BYTES);
     to->begins_thin = coin(sample);
+    to->is_command = coin(sample);
     to->bodies_from = small(sample);
     to->knows_content = coin(sample);
     to->reads = coin(sample);
@@ -504,7 +505,18 @@ static void sample_status(struct sample *sample, struct message_status *to)
         member->cut_links = (struct id_set){0};
         member->cut_links.bits[member->slow % sizeof member->cut_links.bits] = (uint8_t)member->delay_ms;
         member->state_version_max = small(sample);
+        member->has_old_link = coin(sample);
+        member->old_clients = small(sample);
+        member->old_client_address = sample_bytes(sample, LIMIT_ADDRESS_BYTES);
+        member->old_client_ns = (int64_t)number(sample);
     }
+    to->min_protocol = small(sample);
+    to->old_hosts = sample->ids;
+    to->old_host_count = below(sample, SAMPLE_HOLDS / 2 + 1);
+    to->old_sessions = sample->ids + SAMPLE_HOLDS / 2;
+    to->old_session_count = below(sample, SAMPLE_HOLDS / 2 + 1);
+    for (size_t i = 0; i < SAMPLE_HOLDS; i++)
+        sample->ids[i] = number(sample);
 }
 
 static void sample_hold(struct sample *sample, struct message_subscribe *to)
@@ -590,6 +602,9 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
     case MESSAGE_SYNC:
     case MESSAGE_SYNCED:
         to->sync = (struct message_sync){number(sample), number(sample)};
+        break;
+    case MESSAGE_STATUS:
+        to->status_request.lists_old_clients = coin(sample);
         break;
     case MESSAGE_STATUS_REPLY:
         sample_status(sample, &to->status);

@@ -355,6 +355,7 @@ static void print_attach(FILE *to, const struct message_attach *from)
     PRINT_BYTES(release);
     PRINT(bodies_from);
     PRINT(begins_thin);
+    PRINT(is_command);
     PRINT(knows_content);
     PRINT(reads);
     PRINT(state_version_min);
@@ -414,6 +415,11 @@ static void print_status(FILE *to, const struct message_status *from)
     PRINT(file_limit_bytes);
     PRINT(tree_default_bytes);
     PRINT(tree_limit_is_set);
+    PRINT(min_protocol);
+    for (size_t i = 0; i < from->old_host_count; i++)
+        PRINT(old_hosts[i]);
+    for (size_t i = 0; i < from->old_session_count; i++)
+        PRINT(old_sessions[i]);
     for (size_t i = 0; i < from->member_count; i++) {
         PRINT(members[i].id);
         PRINT_BYTES(members[i].role);
@@ -426,6 +432,10 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].tree_room_bytes);
         PRINT(members[i].slow);
         PRINT(members[i].delay_ms);
+        PRINT(members[i].has_old_link);
+        PRINT(members[i].old_clients);
+        PRINT_BYTES(members[i].old_client_address);
+        PRINT(members[i].old_client_ns);
         for (size_t k = 0; k < sizeof from->members[i].cut_links.bits; k++)
             PRINT(members[i].cut_links.bits[k]);
     }
@@ -514,6 +524,9 @@ void sample_print_message(FILE *to, const struct message *from)
     case MESSAGE_SYNCED:
         PRINT(sync.id);
         PRINT(sync.zxid);
+        break;
+    case MESSAGE_STATUS:
+        PRINT(status_request.lists_old_clients);
         break;
     case MESSAGE_STATUS_REPLY:
         print_status(to, &from->status);

@@ -33,6 +33,7 @@ struct learner;
 
 struct learner_options {
     bool observer;
+    bool is_command;    /* as in message_attach */
     bool ends_with_key; /* as in struct client_options */
     bool view;          /* wants to be told only of what it holds */
     bool knows_content; /* as in message_attach */

@@ -41,6 +41,7 @@ struct sync {
 
 struct learner {
     bool observer, ends_with_key;
+    bool is_command;     /* as in learner_options */
     bool knows_content;  /* as in learner_options */
     bool keeps_syncs;    /* as in learner_options */
     bool view;           /* as in learner_options … */

@@ -70,6 +70,7 @@ struct learner *learner_new(const struct learner_options *options, uint64_t now_
     learner->observer = options->observer;
     learner->ends_with_key = options->ends_with_key;
     learner->view = options->view;
+    learner->is_command = options->is_command;
     learner->knows_content = options->knows_content;
     learner->keeps_syncs = options->keeps_syncs;
     learner->wanted_timeout_ms = options->session_timeout_ms;

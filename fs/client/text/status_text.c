@@ -9,6 +9,11 @@ bool member_is_converted(const struct message_member *member)
     return bytes_are(member->role, ROLE_CONVERTED);
 }
 
+bool member_has_old_release(const struct message_status *status, const struct message_member *member)
+{
+    return member->id == status->replica ? status->min_protocol == 0 : member->has_old_link;
+}
+
 size_t status_count_converted(const struct message_status *status)
 {
     size_t count = 0;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fs/client/text/status_text.h"
 #include "fs/pactctl/setup/inquiry.h"
 
 static void take_members(const struct message_status *status, struct cluster *cluster)
@@ -14,6 +15,8 @@ static void take_members(const struct message_status *status, struct cluster *cl
         cluster->members[cluster->count].id = member->id;
         cluster->members[cluster->count].is_reachable = member->reachable;
         cluster->members[cluster->count].votes = !member->without_vote;
+        cluster->members[cluster->count].has_old_release = member_has_old_release(status, member);
+        cluster->members[cluster->count].has_old_clients = member->old_clients > 0;
         if (member->id == status->replica)
             memcpy(cluster->answered, address, SERVER_ADDRESS_BYTES);
     }

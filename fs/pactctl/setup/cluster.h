@@ -10,6 +10,7 @@ struct cluster_member {
     char address[SERVER_ADDRESS_BYTES]; /* HOST:CLIENTPORT */
     bool is_reachable;
     bool votes;
+    bool has_old_release, has_old_clients; /* They know only protocol version 2. */
 };
 
 struct cluster {

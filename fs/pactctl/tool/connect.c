@@ -88,6 +88,7 @@ static int open_client(struct tool *tool, const struct client_options *wanted, c
     options.servers = tool->address;
     options.author = (struct author){.uid = getuid(), .pid = (uint32_t)getpid(), .command = "pactctl"};
     options.session_timeout_ms = tool->session_timeout_ms;
+    options.is_command = true;
     options.keys = tool->keys;
     options.key_file = tool->key_file;
     options.events.progress = on_loading;

@@ -122,8 +122,12 @@ static int find_configured_servers(struct tool *tool)
     if (code != ERR_OK && code != ERR_NO_NODE)
         return fail("%s", text);
     tool->uses_server_file = code == ERR_OK;
-    const bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed) ||
-                           read_own_replica(tool->config_dir, tool->listed);
+    bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed);
+    tool->servers_need_key = is_listed;
+    if (!is_listed && read_own_replica(tool->config_dir, tool->listed)) {
+        is_listed = true;
+        tool->servers_need_key = read_setting(tool->config_dir, "pactd.conf", "key", text, sizeof text);
+    }
     tool->servers = is_listed ? tool->listed : DEFAULT_SERVERS;
     return status;
 }
@@ -141,6 +145,8 @@ int find_servers(struct tool *tool)
     if (server_file_read(path, tool->listed, sizeof tool->listed, text, sizeof text) != ERR_OK)
         return fail("%s", text);
     tool->servers = tool->listed;
+    snprintf(text, sizeof text, "%s/servers", tool->config_dir);
+    tool->servers_need_key = strcmp(path, text) == 0;
     return check_server_file(path, tool->listed);
 }
 
@@ -192,7 +198,7 @@ bool drop_default_key(struct tool *tool)
         tool->keys = tool->less_keys;
         return true;
     }
-    if (!tool->key_is_default || !tool->keys.present)
+    if (!tool->key_is_default || !tool->keys.present || tool->servers_need_key)
         return false;
     memcpy(servers, tool->address, sizeof servers);
     for (char *server = strtok_r(servers, ",", &rest); server != NULL; server = strtok_r(NULL, ",", &rest))
@@ -201,6 +207,17 @@ bool drop_default_key(struct tool *tool)
     tool->key_file = NULL;
     tool->keys = (struct link_keys){0};
     return true;
+}
+
+/* sudo, cron and systemd each give pactctl another environment, so the setting of the host's mounts counts too. */
+int find_min_protocol(const struct tool *tool)
+{
+    char configured[LIMIT_TEXT_BYTES];
+    const char *value = getenv("PACTFS_MIN_PROTOCOL");
+    if (value == NULL && read_setting(tool->config_dir, "mount", "pactfs-min-protocol", configured, sizeof configured))
+        value = configured;
+    const char *wrong = protocol_parse_min(value);
+    return wrong == NULL ? EXIT_DONE : usage("%s", wrong);
 }
 
 const char *refusal_text(const struct tool *tool, int code)

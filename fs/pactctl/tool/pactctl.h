@@ -40,6 +40,7 @@ struct tool {
     bool key_is_unreadable;                   /* This user may not read the default key. */
     char listed[SERVERS_TEXT_BYTES];          /* the servers that a file in config_dir names */
     bool uses_server_file;                    /* That file is `servers`. */
+    bool servers_need_key;                    /* The configuration names the servers together with a key. */
     bool is_given;                            /* tool_use was called. */
 
     struct client *client; /* set by the functions of connect.h */
@@ -86,6 +87,8 @@ void tool_update_servers(const struct tool *tool, const char *list);
  * Older replicas accept replica.key only in the role of mount.key. A replica on loopback may need no key at all. The
  * key is never dropped for other addresses, because an attacker on the network could provoke that. */
 bool drop_default_key(struct tool *tool);
+/* Applies PACTFS_MIN_PROTOCOL from the environment, or else from the file `mount`. Returns an exit code. */
+int find_min_protocol(const struct tool *tool);
 /* Explains why the replicas have refused the connection. */
 const char *refusal_text(const struct tool *tool, int code);
 

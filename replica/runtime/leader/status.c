@@ -157,6 +157,9 @@ static void fill_member(const struct replica *replica, const struct member *memb
         .tree_room_bytes = member->tree_room_bytes,
         .slow = slow_of(replica, member),
         .delay_ms = member->delay_ms,
+        .has_old_link = member->up && mesh_is_old(member->mesh, member->id),
+        .old_clients = member->old_clients.count,
+        .old_client_ns = member->old_clients.seen_ns,
     };
     if (replica_leads(replica))
         see(replica, member, to);
@@ -220,6 +223,8 @@ static size_t members_of(const struct replica *replica, struct message_member *m
                                                .delay_ms = progress_delay_ms(replica),
                                                .state_version_max = replica->state_version_max,
                                                .tree_room_bytes = replica->leader.tree_room.own_bytes,
+                                               .old_clients = replica->mounts.old_links.clients.count,
+                                               .old_client_ns = replica->mounts.old_links.clients.seen_ns,
                                                .clients_version = attach_clients_version(replica)};
     qsort(members, count, sizeof *members, compare_member_ids);
     if (logged) /* All founding members vote. */
@@ -295,6 +300,7 @@ void status_fill(const struct replica *replica, struct message_member *members, 
         .version = bytes_of_text(PACT_VERSION),
         .notice = bytes_of_text(*replica->ensemble.notice ? replica->ensemble.notice : replica->clocks.notice),
         .queries = QUERY_LAST,
+        .min_protocol = protocol_min(),
         .zookeeper = zookeeper_features(replica),
         .members = members,
         .member_count = members_of(replica, members),

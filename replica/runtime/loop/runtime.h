@@ -69,6 +69,8 @@ enum attachment_state { FRESH, ASKING, CREATING, ATTACHED, DETACHING, CLOSING };
 /* A mount (or pactctl) on its link. */
 struct attachment {
     struct attachment *prev, *next;
+    struct attachment *old_prev, *old_next;    /* in old_links.attachments; otherwise old_prev is NULL */
+    char old_address[LIMIT_ADDRESS_BYTES + 1]; /* the client's, while it is in that list */
     struct replica *replica;
     struct peer *peer; /* NULL once down; freed at the end of the turn */
     enum attachment_state state;
@@ -151,6 +153,20 @@ struct member_link {
     bool takes_status; /* The link has room for this tick's status. */
 };
 
+/* The clients of one replica that use protocol version 2, as in struct message_member. */
+struct old_clients {
+    uint32_t count;
+    char address[LIMIT_ADDRESS_BYTES + 1];
+    int64_t seen_ns;
+};
+
+/* What this replica knows of its own links with protocol version 2 (old_links.h). */
+struct old_links {
+    struct attachment *attachments; /* a utlist, newest first */
+    struct old_clients clients;
+    uint64_t accepted, refused; /* handshakes of clients and of members */
+};
+
 /* Another member of the ensemble. */
 struct member {
     uint32_t id;
@@ -172,6 +188,7 @@ struct member {
     int64_t lag;              /* -1: not known */
     char role[16];            /* empty if not reported in this term */
     struct own_report report;
+    struct old_clients old_clients;
     uint8_t misses[LIMIT_REPLICA_ID + 1]; /* by id: in so many reports in a row, it has not reached that member */
     uint32_t own_slow, told_slow;         /* enum member_slow, as the member and as the leader last reported it */
     struct id_set told_cut_links;         /* as the leader last reported them */
@@ -305,6 +322,7 @@ struct mounts_part {
     struct subscriptions *subscriptions; /* the subscriptions of all views */
     struct removed *removed;             /* the parents of removed znodes (removed.h); NULL: none are known */
     struct stream_cache cache;
+    struct old_links old_links;
     uint64_t turned_away_ms; /* when a failed handshake was last reported */
     bool principals_changed; /* a principal may have lost all its rights */
 };

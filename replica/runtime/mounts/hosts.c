@@ -9,6 +9,26 @@
 #include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply.h"
 
+static bool has_other_session(const struct state *state, uint64_t host_id, uint64_t session)
+{
+    struct session_info other;
+    for (uint64_t id = 0; state_next_session(state, &id, &other);)
+        if (other.host_id == host_id && other.id != session)
+            return true;
+    return false;
+}
+
+/* A mount runs its old release until it is reloaded, so a newer pactctl beside that mount must not hide the release. */
+static struct bytes release_of_host(const struct replica *replica, const struct attachment *attachment,
+                                    const struct credential *host)
+{
+    const struct message_attach *asked = &attachment->asked;
+    if (host && asked->is_command && *host->release && !bytes_are(asked->release, host->release) &&
+        has_other_session(replica->state, host->id, attachment->session))
+        return bytes_of_text(host->release);
+    return asked->release;
+}
+
 void hosts_report(struct replica *replica, const struct attachment *attachment)
 {
     char address[LIMIT_ADDRESS_BYTES + 1];
@@ -23,7 +43,7 @@ void hosts_report(struct replica *replica, const struct attachment *attachment)
                                              .id = attachment->host_id,
                                              .session = session.id,
                                              .address = bytes_of_text(address),
-                                             .release = attachment->asked.release}};
+                                             .release = release_of_host(replica, attachment, host)}};
     if (request_check(&request) != ERR_OK) /* A malformed version must not keep the session from its host. */
         request.credential.release = (struct bytes){0};
     const bool is_known = host && session.host_id == host->id && bytes_are(request.credential.address, host->address) &&

@@ -7,6 +7,7 @@
 #include "replica/runtime/leader/status.h"
 #include "replica/runtime/leader/submit.h"
 #include "replica/runtime/loop/attachment.h"
+#include "replica/runtime/loop/old_links.h"
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/runtime/loop/removed.h"
 #include "replica/runtime/mounts/attach.h"
@@ -15,6 +16,7 @@
 #include "replica/runtime/mounts/queries.h"
 #include "replica/runtime/mounts/room.h"
 #include "replica/runtime/mounts/views.h"
+#include "replica/state/access/access.h"
 
 static void submit_in_turn(struct replica *replica, struct intake_lane *lane, const struct peer_forward *request)
 {
@@ -69,12 +71,16 @@ static void on_sync(struct replica *replica, struct attachment *attachment, cons
         leader_query_level(replica, attachment, sync->id, answer_sync);
 }
 
-static void send_status(struct replica *replica, struct attachment *attachment)
+static void send_status(struct replica *replica, struct attachment *attachment, struct message_status_request request)
 {
     struct message_member members[MEMBERS_MAX];
     struct message reply;
     status_fill(replica, members, &reply);
+    if (principal_may_all(replica->state, attachment->principal))
+        old_links_add_addresses(replica, members, reply.status.member_count);
+    uint64_t *ids = request.lists_old_clients ? old_links_list(replica, attachment, &reply.status) : NULL;
     attachment_send(replica, attachment, &reply);
+    free(ids);
 }
 
 void attach_send_members(struct replica *replica, struct attachment *attachment)
@@ -108,7 +114,7 @@ static void dispatch(struct replica *replica, struct attachment *attachment, con
         on_sync(replica, attachment, &message->sync);
         break;
     case MESSAGE_STATUS:
-        send_status(replica, attachment);
+        send_status(replica, attachment, message->status_request);
         break;
     case MESSAGE_SUBSCRIBE:
         views_subscribe(replica, attachment, &message->subscribe);
@@ -157,6 +163,7 @@ static void on_up(void *arg, struct peer *peer)
     room_count_link(replica, attachment->principal, true);
     peer_set_data(peer, attachment);
     DL_APPEND(replica->mounts.attachments, attachment);
+    old_links_add(replica, attachment);
     report(REPORT_DEBUG, "a link came up");
 }
 
@@ -168,6 +175,7 @@ static void on_down(void *arg, struct peer *peer, int code)
     if (!attachment) /* a handshake that failed */
         return;
     attachment_wake(replica, attachment);
+    old_links_remove(replica, attachment);
     attachment->peer = NULL;
     room_count_link(replica, attachment->principal, false);
     attachment_leave(replica, attachment);
@@ -177,11 +185,12 @@ static void on_down(void *arg, struct peer *peer, int code)
 static void on_turned_away(void *arg, int code, const char *address)
 {
     struct replica *replica = arg;
+    const char *reason = old_links_count_refusal(replica, code);
     uint64_t now_ms = clock_ms();
     if (now_ms < replica->mounts.turned_away_ms + TURNED_AWAY_MS)
         return; /* A refused client must not flood the log. */
     replica->mounts.turned_away_ms = now_ms;
-    report(REPORT_WARN, "a client was turned away: %s (from %s)", error_text(code), address);
+    report(REPORT_WARN, "a client was turned away: %s (from %s)", reason, address);
 }
 
 static int on_key(void *arg, uint64_t name, uint8_t public_key[LINK_KEY_BYTES])
@@ -194,6 +203,12 @@ static bool on_room(void *arg, uint64_t key)
     return room_for_link(arg, key);
 }
 
+static const uint8_t *on_cluster(void *arg)
+{
+    const struct replica *replica = arg;
+    return state_cluster(replica->state);
+}
+
 struct port_events messages_events(struct replica *replica)
 {
     return (struct port_events){.arg = replica,
@@ -202,5 +217,6 @@ struct port_events messages_events(struct replica *replica)
                                 .message = on_message,
                                 .refused = on_turned_away,
                                 .key = on_key,
-                                .room = on_room};
+                                .room = on_room,
+                                .cluster = on_cluster};
 }
