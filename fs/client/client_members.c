@@ -9,6 +9,8 @@
  *   none has a leader, and one was restored       the same
  *   none has a leader                             fails the syncs that are older than the question with NO_QUORUM
  *
+ * A replica that refuses the key and names another cluster counts as silent, because nobody has revoked the key there.
+ *
  * A client with client_options.prefers_near also moves to a server that is clearly nearer than its own.
  *
  * All of this runs in the client thread. */
@@ -208,6 +210,11 @@ static uint64_t run_round(struct client *client, uint64_t last_sync, uint64_t no
     if (members->probe == NULL || (is_due && probe_round_is_over(members->probe))) {
         if (members->probe == NULL)
             members->probe = probe_new(&client->keys, judge_status, client, now_ms);
+        struct client_info info = {0};
+        mutex_lock(&client->mutex);
+        learner_info(client->learner, now_ms, &info);
+        mutex_unlock(&client->mutex);
+        probe_set_cluster(members->probe, info.cluster);
         probe_begin_round(members->probe);
         members->round_ms = now_ms;
         members->round_sync = last_sync;

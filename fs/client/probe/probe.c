@@ -33,6 +33,7 @@ struct probe {
     void *arg;
     struct arena *arena;
     struct buffer question;
+    uint8_t cluster[CLUSTER_ID_BYTES]; /* It is zeros until probe_set_cluster. */
     uint64_t round, run_ms;
     struct target targets[PROBE_REPLICAS];
     size_t count, turn;
@@ -66,6 +67,11 @@ void probe_destroy(struct probe *probe)
 bool probe_has_keys(const struct probe *probe, const struct link_keys *keys)
 {
     return keys_equal(&probe->keys, keys);
+}
+
+void probe_set_cluster(struct probe *probe, const uint8_t cluster[CLUSTER_ID_BYTES])
+{
+    memcpy(probe->cluster, cluster, sizeof probe->cluster);
 }
 
 static const struct target *find_target(const struct probe *probe, const char *address)
@@ -110,8 +116,15 @@ static void on_target_down(void *arg, int code)
     target->asked = 0;
     if (code == ERR_BAD_KEY || code == ERR_TOO_MANY)
         hear_target(target, code == ERR_BAD_KEY ? PROBE_BAD_KEY : PROBE_AWAITED);
-    if (code == ERR_UNKNOWN_KEY)
+    if (code == ERR_UNKNOWN_KEY || code == ERR_OTHER_CLUSTER) /* That replica cannot judge the key. */
         hear_target(target, PROBE_SILENT);
+}
+
+static const uint8_t *on_target_cluster(void *arg)
+{
+    static const uint8_t none[CLUSTER_ID_BYTES];
+    const struct probe *probe = ((const struct target *)arg)->probe;
+    return memcmp(probe->cluster, none, sizeof none) != 0 ? probe->cluster : NULL;
 }
 
 static void on_target_message(void *arg, const void *bytes, size_t len)
@@ -132,8 +145,11 @@ static void on_target_message(void *arg, const void *bytes, size_t len)
 static void dial_target(struct target *target, uint64_t now_ms)
 {
     char text[256];
-    const struct link_events events = {
-        .arg = target, .up = on_target_up, .down = on_target_down, .message = on_target_message};
+    const struct link_events events = {.arg = target,
+                                       .up = on_target_up,
+                                       .down = on_target_down,
+                                       .message = on_target_message,
+                                       .cluster = on_target_cluster};
     if (dial_open(target->address, &target->probe->keys, &events, &target->dial, text, sizeof text) != ERR_OK)
         target->dial_ms = now_ms + REDIAL_MS;
 }

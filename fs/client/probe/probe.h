@@ -36,6 +36,8 @@ struct probe;
 struct probe *probe_new(const struct link_keys *keys, probe_judge *judge, void *arg, uint64_t now_ms);
 void probe_destroy(struct probe *probe); /* NULL is allowed. */
 bool probe_has_keys(const struct probe *probe, const struct link_keys *keys);
+/* From now on, a replica that has another replica.key and names another cluster counts as silent. */
+void probe_set_cluster(struct probe *probe, const uint8_t cluster[CLUSTER_ID_BYTES]);
 
 /* Adds a replica to this round and all later ones. It does nothing if the probe has that address or is full. */
 void probe_add(struct probe *probe, const char *address);
