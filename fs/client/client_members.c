@@ -7,9 +7,11 @@
  *   a member has a leader                         moves to that member, and its syncs go on waiting
  *   most refuse the key or are another cluster    is rejected, and its syncs fail with OUTCOME_UNKNOWN
  *   none has a leader, and one was restored       the same
+ *   most are strangers                            fails its syncs with OUTCOME_UNKNOWN, but is not rejected
  *   none has a leader                             fails the syncs that are older than the question with NO_QUORUM
  *
- * A replica that refuses the key and names another cluster counts as silent, because nobody has revoked the key there.
+ * A *stranger* refuses the key and names another cluster. Nobody has revoked the key there, so the client keeps what it
+ * has saved. But the strangers may be a restored cluster with new keys, so the client's tree may be out of date.
  *
  * A client with client_options.prefers_near also moves to a server that is clearly nearer than its own.
  *
@@ -238,7 +240,11 @@ static void conclude_round(struct client *client, uint64_t now_ms)
     mutex_lock(&client->mutex);
     if (rejection != ERR_OK)
         reject_client(client, rejection);
-    const bool gives_up = members->rejection == ERR_OK && learner_no_leader(client->learner) && is_leaderless;
+    const bool has_strangers = most_answer(client, PROBE_STRANGER);
+    if (has_strangers && probe_count(probe, PROBE_LEADER) == 0)
+        learner_give_up_syncs(client->learner, members->round_sync, ERR_OUTCOME_UNKNOWN, &client->output);
+    const bool gives_up =
+        members->rejection == ERR_OK && !has_strangers && learner_no_leader(client->learner) && is_leaderless;
     if (gives_up)
         learner_give_up_syncs(client->learner, members->round_sync, ERR_NO_QUORUM, &client->output);
     members->are_silent = gives_up && probe_count(probe, PROBE_NO_LEADER) == 0;

@@ -116,8 +116,8 @@ static void on_target_down(void *arg, int code)
     target->asked = 0;
     if (code == ERR_BAD_KEY || code == ERR_TOO_MANY)
         hear_target(target, code == ERR_BAD_KEY ? PROBE_BAD_KEY : PROBE_AWAITED);
-    if (code == ERR_UNKNOWN_KEY || code == ERR_OTHER_CLUSTER) /* That replica cannot judge the key. */
-        hear_target(target, PROBE_SILENT);
+    if (code == ERR_UNKNOWN_KEY || code == ERR_OTHER_CLUSTER)
+        hear_target(target, code == ERR_UNKNOWN_KEY ? PROBE_SILENT : PROBE_STRANGER);
 }
 
 static const uint8_t *on_target_cluster(void *arg)
@@ -203,7 +203,8 @@ size_t probe_fds(const struct probe *probe, struct pollfd fds[PROBE_REPLICAS])
 bool probe_round_is_over(const struct probe *probe)
 {
     for (const struct target *target = probe->targets; target < probe->targets + probe->count; target++) {
-        const bool cannot_answer = target->answer == PROBE_SILENT || target->answer == PROBE_BAD_KEY;
+        const bool cannot_answer =
+            target->answer == PROBE_SILENT || target->answer == PROBE_BAD_KEY || target->answer == PROBE_STRANGER;
         if (!cannot_answer && target->answered != probe->round)
             return false;
     }

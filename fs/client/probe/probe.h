@@ -23,6 +23,7 @@ enum probe_answer {
     PROBE_NO_LEADER,
     PROBE_LEADER,
     PROBE_BAD_KEY,
+    PROBE_STRANGER, /* It has another replica.key and names another cluster, so it cannot judge the key. */
     PROBE_OTHER_CLUSTER,
     PROBE_RESTORED, /* It serves another cluster, which was restored from a backup after the asker's last entry. */
 };
@@ -36,7 +37,7 @@ struct probe;
 struct probe *probe_new(const struct link_keys *keys, probe_judge *judge, void *arg, uint64_t now_ms);
 void probe_destroy(struct probe *probe); /* NULL is allowed. */
 bool probe_has_keys(const struct probe *probe, const struct link_keys *keys);
-/* From now on, a replica that has another replica.key and names another cluster counts as silent. */
+/* From now on, a replica that has another replica.key and names another cluster gets PROBE_STRANGER. */
 void probe_set_cluster(struct probe *probe, const uint8_t cluster[CLUSTER_ID_BYTES]);
 
 /* Adds a replica to this round and all later ones. It does nothing if the probe has that address or is full. */

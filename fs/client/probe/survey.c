@@ -35,7 +35,8 @@ void survey_end(struct survey *survey, uint64_t now_ms)
     if (survey->probe == NULL)
         return;
     const bool lacks_answers = probe_count(survey->probe, PROBE_SILENT) + probe_count(survey->probe, PROBE_AWAITED) +
-                                   probe_count(survey->probe, PROBE_NO_LEADER) >
+                                   probe_count(survey->probe, PROBE_NO_LEADER) +
+                                   probe_count(survey->probe, PROBE_STRANGER) >
                                0;
     survey->pause_ms = number_min(2 * survey->pause_ms, SURVEY_PAUSE_MAX_MS);
     survey->due_ms = survey_is_over(survey) && !lacks_answers ? UINT64_MAX : now_ms + survey->pause_ms;

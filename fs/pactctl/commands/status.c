@@ -107,7 +107,8 @@ static void print_protocols(const struct message_status *status)
             print_old_clients(at);
     }
     if (status->min_protocol > PROTOCOL_OLD)
-        printf("replica %u has min-protocol = %u\n", status->replica, status->min_protocol);
+        printf("protocol %u: replica %u has min-protocol = %u\n", status->min_protocol, status->replica,
+               status->min_protocol);
 }
 
 static void print_text(const struct message_status *status)

@@ -240,11 +240,14 @@ static const char *key_of(const struct row *row)
     return row->key.kind == ROW_OWN_KEY ? "own" : "shared";
 }
 
-/* A host that was seen without a version has a release that is too old to tell it. */
+/* A host that was seen without a version has a release that is too old to tell it. The version changes only with a
+ * session, so a running member without one is judged by its link. */
 static bool is_old(const struct row *row)
 {
     const struct credential *host = &row->host.is;
     const bool was_seen = row->key.kind == ROW_OWN_KEY && *host->address != '\0';
+    if (host->replica != 0 && row->is_connected && row->sessions == 0)
+        return row->has_old_link;
     return row->has_old_link || (was_seen && strverscmp(host->release, PROTOCOL_FIRST_RELEASE) < 0);
 }
 
@@ -312,7 +315,7 @@ static void explain_old_rows(const struct listing *listing)
     }
     fflush(stdout);
     if (old > 0)
-        fail("note: min-protocol = 3 would lock out the hosts that are marked old: %zu in all, %zu of them absent", old,
+        fail("note: min-protocol = 3 locks out the hosts that are marked old: %zu in all, %zu of them absent", old,
              absent);
     if (listing->unasked_member != 0)
         fail("note: replica %" PRIu32 " does not tell which of its clients are old", listing->unasked_member);

@@ -111,6 +111,13 @@ static int check_server_file(const char *path, const char *list)
     return EXIT_USAGE;
 }
 
+static bool has_keyless_replica(const char *config_dir)
+{
+    char value[PATH_MAX];
+    return read_setting(config_dir, "pactd.conf", "id", value, sizeof value) &&
+           !read_setting(config_dir, "pactd.conf", "key", value, sizeof value);
+}
+
 /* Reads the servers from the files of the configuration. A file that the user may not open is ignored. */
 static int find_configured_servers(struct tool *tool)
 {
@@ -122,12 +129,9 @@ static int find_configured_servers(struct tool *tool)
     if (code != ERR_OK && code != ERR_NO_NODE)
         return fail("%s", text);
     tool->uses_server_file = code == ERR_OK;
-    bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed);
-    tool->servers_need_key = is_listed;
-    if (!is_listed && read_own_replica(tool->config_dir, tool->listed)) {
-        is_listed = true;
-        tool->servers_need_key = read_setting(tool->config_dir, "pactd.conf", "key", text, sizeof text);
-    }
+    const bool is_listed = tool->uses_server_file || read_unit_servers(tool->config_dir, tool->listed) ||
+                           read_own_replica(tool->config_dir, tool->listed);
+    tool->servers_need_key = tool->uses_server_file || (is_listed && !has_keyless_replica(tool->config_dir));
     tool->servers = is_listed ? tool->listed : DEFAULT_SERVERS;
     return status;
 }

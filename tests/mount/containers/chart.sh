@@ -55,6 +55,12 @@ check "only the port with TLS is open" holds all '[.. | numbers | select(IN(2181
 render three a-b c "${all[@]}" --set replicas=3,restore=
 check "scaling and restoring replace no pod" agree all three 'of("StatefulSet", "DaemonSet").spec.template'
 
+render noise a-b c "${all[@]}" --set replica.options.min-protocol=3,clientMinProtocol=3
+check "the replicas can end the old handshake" holds noise 'any(of("StatefulSet") | .. | objects; . == {name: "PACTD_MIN_PROTOCOL", value: "3"})'
+check "so can each mount and each pactctl" holds noise 'all(.. | .env? | arrays | select(any(.name | IN("PACTFS_KEY", "PACTFS_SERVERS")));
+    any(. == {name: "PACTFS_MIN_PROTOCOL", value: "3"}))'
+check "by default, nothing ends it" not grep MIN_PROTOCOL "$WORK/all"
+
 check "no two objects have one name" holds all 'map([.kind, .metadata.namespace, .metadata.name]) | length == (unique | length)'
 check "a job that changes the members ends before Helm's default timeout" \
     holds all '[of("Job").spec | select(tostring | contains("pactctl member set")).activeDeadlineSeconds] == [280, 280]'

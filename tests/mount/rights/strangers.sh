@@ -25,6 +25,7 @@ DATA=$WORK/theirs/data start_pactd --key "$WORK/theirs/replica.key"
 check "the stranger refuses the mount" eventually grep 'turned away' "$WORK/pactd.log"
 check "the mount finds no leader" asks_members
 check "another cluster leaves the file" grep -q precious "$CACHE"
+check "a fresh open fails, because that cluster may be a restored one" not cat "$A/app/config"
 stop_mount "$A"
 mount_app
 check "a mount starts from the file beside that cluster" test -e "$A/app/config"
@@ -66,6 +67,8 @@ configure pactd.conf "$replica"$'\nkey = /etc/pactfs/replica.key'
 check "the key stays if the host's own replica has a key" keeps_key
 configure pactd.conf "$replica"
 check "the host's own replica without a key is reached" here ls /named
+echo "PACTFS_SERVERS=$SERVERS" >"$WORK/etc/mount"
+check "  also if the file mount names that replica" here ls /named
 check "the stranger has got no password" not here get /password
 stop_pactd
 finish
