@@ -1,5 +1,5 @@
 #!/bin/bash
-# tests/changed finds the base of a change in a small repository, and tests/spared chooses the costly tests by the changed files.
+# tests/changed-files finds the base of a change in a small repository, and tests/omitted-costly-tests chooses the costly tests by the changed files.
 # Usage: changes.sh BUILD-DIRECTORY
 set -euo pipefail
 top=$(realpath "$(dirname "$0")/../..")
@@ -7,7 +7,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 fault() { echo "FAIL: $*" && exit 1; }
 
-spared() { printf '%s\n' "$@" | "$top/tests/spared"; } # CHANGED-FILE...
+spared() { printf '%s\n' "$@" | "$top/tests/omitted-costly-tests"; } # CHANGED-FILE...
 runs() { comm -23 <(spared README.md | sort) <(spared "$@" | sort) | xargs; } # CHANGED-FILE...
 
 (cd "$top" && find .package examples fs replica tests -type f) >"$scratch/files"
@@ -23,7 +23,7 @@ unset PACT_BASE
 export XDG_CACHE_HOME=$scratch/cache GIT_CONFIG_GLOBAL=/dev/null
 mkdir -p "$scratch/origin/tests/released"
 cd "$scratch/origin"
-cp "$top/tests/changed" tests
+cp "$top/tests/changed-files" tests
 echo 0123456789ab >tests/released/last
 
 commit() { # HOUR FILE
@@ -34,11 +34,11 @@ commit() { # HOUR FILE
 
 expect() { # CASE FILES [OPTION]
     local found
-    found=$(tests/changed "${@:3}" | LC_ALL=C sort | xargs)
+    found=$(tests/changed-files "${@:3}" | LC_ALL=C sort | xargs)
     [[ $found == "$2" ]] || fault "$1: the changed files are '$found', not '$2'"
 }
 
-expect "no history" 'tests/changed tests/released/last'
+expect "no history" 'tests/changed-files tests/released/last'
 git init -q -b main
 commit 01 a
 commit 10 b
@@ -52,15 +52,15 @@ git checkout -q .
 commit 12 d
 touch e
 expect "a branch with an upstream" 'd e'
-tests/changed --passed
+tests/changed-files --passed
 expect "a pass with uncommitted files" 'd e'
 commit 13 e
-tests/changed --passed
+tests/changed-files --passed
 commit 14 f
 commit 23 g
 expect "an ancestor has passed" 'f g'
 PACT_BASE=HEAD~ expect "a given base" g
-! PACT_BASE=unknown tests/changed || fault "an unknown base is accepted"
+! PACT_BASE=unknown tests/changed-files || fault "an unknown base is accepted"
 
 seq 20 | tee moved commented edited >/dev/null
 commit 23 h

@@ -1,5 +1,5 @@
 #!/bin/bash
-# No test passes by accident, and tests/count gives each outcome its own number. ctest runs small tests of every kind here.
+# No test passes by accident, and tests/summarize-results gives each outcome its own number. ctest runs small tests of every kind here.
 # shellcheck disable=SC2016  # the small tests expand their own text
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -8,7 +8,7 @@
 reports=$WORK/reports
 mkdir "$reports"
 
-closing_lines() { "$tests/count" "$reports" "$@" || echo "status $?"; }
+closing_lines() { "$tests/summarize-results" "$reports" "$@" || echo "status $?"; }
 closes_with() { check "$1" diff <(echo "$2") <(closing_lines "${@:3}"); } # NAME LINES [FAILED-STEP...]
 fails() { # NAME TEST
     run_small "$reports/suite.xml" "$2"

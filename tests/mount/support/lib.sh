@@ -471,7 +471,7 @@ kill_hard() {
 
 leave_out() {
     LEFT_OUT=$1
-    echo "# left out: $1" # tests/count looks for this line
+    echo "# left out: $1" # tests/summarize-results looks for this line
 }
 
 installed() {
