@@ -35,8 +35,8 @@ register "$c" partial one && noise 3000000 >"$c/partial/.unused"
 sync "$b"
 for case in "${cases[@]}"; do
     echo 'for name in $(ls); do echo "$name=$(cat $name)"; done; find . -name key -perm 600' >"$case.template"
-    [[ $case != promoted ]] || echo 'ls primary' >$case.template
-    [[ $case != described ]] || echo 'cat .pact/data' >$case.template
+    [[ $case != promoted ]] || echo 'ls primary' >"$case.template"
+    [[ $case != described ]] || echo 'cat .pact/data' >"$case.template"
     on 1 config-render --settle 0.1 --template "$case.template" --reload "xargs <$case >>$case.loaded" "@/$case" "$case" sh 2>"$case.said" &
 done
 for case in "${cases[@]}"; do eventually test -s "$case.loaded" || fail "$case has no file"; done
