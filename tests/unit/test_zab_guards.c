@@ -1,5 +1,5 @@
-/* Each test fails without a guard of replica/zab on which safety depends, and which no scenario needs. The mutants of
- * tests/search/mutants have shown those guards. The core is replica 2 of the voters 1 to 3, and replica 4 observes. */
+/* Each test fails without a rule of replica/zab on which safety depends, and which no scenario needs. The mutants of
+ * tests/search/mutants have shown those rules. The core is replica 2 of the voters 1 to 3, and replica 4 observes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -212,6 +212,21 @@ static void a_promise_must_answer_the_invitation(void **unused)
     expect_refused(OTHER, MESSAGE(ACK_EPOCH, .epoch = 1, .round = ATTEMPT, .zxid = ZXID(TERM + 1, 1)));
 }
 
+/* The peer has accepted this epoch before, and asks again and again. Only a new epoch can get its promise. */
+static void answers_without_a_promise_do_not_prolong_the_discovery(void **unused)
+{
+    (void)unused;
+    become_candidate(usual_options());
+    receive(FOLLOWER, INFO);
+    const uint64_t until_ms = clock_now_ms + 2 * (uint64_t)ZAB_PHASE_MS;
+    for (uint64_t attempt = ATTEMPT + 1; clock_now_ms < until_ms && zab_role(core) == ZAB_LEADING; attempt++) {
+        receive(FOLLOWER, MESSAGE(FOLLOWER_INFO, .epoch = TERM, .round = attempt, .zxid = LAST));
+        receive(FOLLOWER, MESSAGE(ACK_EPOCH, .epoch = 1, .round = attempt, .zxid = LAST));
+        wait_for_votes();
+    }
+    assert_int_equal(zab_role(core), ZAB_LOOKING);
+}
+
 static void epochs_do_not_wrap_around(void **unused)
 {
     struct zab_options options = usual_options();
@@ -325,6 +340,31 @@ static void a_barrier_needs_the_pong_of_a_voter_of_this_term(void **unused)
     assert_non_null(find_action(ZAB_BARRIER_DONE));
 }
 
+static void expect_barrier_done(size_t index, uint64_t token, uint64_t zxid)
+{
+    assert_true(index < actions.count && actions.list[index].kind == ZAB_BARRIER_DONE);
+    assert_int_equal(actions.list[index].token, token);
+    assert_int_equal(actions.list[index].zxid, zxid);
+}
+
+static void each_barrier_gets_its_own_answer_after_a_later_ping(void **unused)
+{
+    (void)unused;
+    lead();
+    const uint64_t ping = ask_barrier();
+    for (uint64_t token = 2; token <= 3; token++) {
+        write_entry(NULL);
+        receive(FOLLOWER, ACK(zab_last(core)));
+        report(EVENT(BARRIER, .token = token));
+    }
+    receive(FOLLOWER, MESSAGE(PONG, .epoch = TERM, .round = ping));
+    expect_barrier_done(0, 1, LAST);
+    assert_int_equal(actions.list[1].kind, ZAB_SEND);
+    receive(FOLLOWER, MESSAGE(PONG, .epoch = TERM, .round = ping + 1));
+    expect_barrier_done(0, 2, FIRST);
+    expect_barrier_done(1, 3, FIRST + 1);
+}
+
 static void a_change_needs_a_majority_of_each_list(void **unused)
 {
     static const struct {
@@ -352,6 +392,12 @@ static void a_voter_counts_with_the_directory_that_the_list_names(void **unused)
     become_candidate(options);
     expect_ignored(OTHER, INFO);
     synchronise(FOLLOWER);
+    options.list = (struct zab_list){{{FOLLOWER, 0}, {SELF, STRANGER}, {OTHER, OTHER}}, 3};
+    create(options);
+    assert_false(zab_listed(core));
+    options.tag = STRANGER;
+    create(options);
+    assert_true(zab_listed(core));
 }
 
 /* --- the core follows --- */
@@ -399,6 +445,63 @@ static void stall_disk(void)
 {
     zab_set_progress(core,
                      &(struct zab_progress){.sync_ms = SLOWER_MS, .syncing_ms = SLOWER_MS, .tolerates_stall = true});
+}
+
+static void a_stalled_leader_does_not_count_its_own_disk(void **unused)
+{
+    (void)unused;
+    lead();
+    stall_disk();
+    assert_int_equal(try_to_propose(), ERR_OK);
+    receive(FOLLOWER, ACK(FIRST));
+    assert_int_equal(zab_committed(core), LAST);
+}
+
+static void a_stalled_follower_applies_only_what_is_committed_and_here(void **unused)
+{
+    (void)unused;
+    follow(usual_options());
+    receive(LEADER, ENTRIES(LAST, FIRST, FIRST + 1, 2));
+    stall_disk();
+    receive(LEADER, MESSAGE(PING, .epoch = TERM, .zxid = FIRST));
+    assert_int_equal(zab_committed(core), FIRST);
+    receive(LEADER, MESSAGE(PING, .epoch = TERM, .zxid = FIRST + 2));
+    assert_int_equal(zab_committed(core), FIRST + 1);
+}
+
+static void no_epoch_below_the_promise_is_followed(void **unused)
+{
+    struct zab_options options = usual_options();
+    (void)unused;
+    options.epochs.accepted = TERM + 1;
+    become_follower(options);
+    receive(LEADER, NEW_EPOCH);
+    assert_int_equal(zab_role(core), ZAB_LOOKING);
+}
+
+static void a_truncation_cuts_the_entries_that_are_not_synced(void **unused)
+{
+    (void)unused;
+    follow(usual_options());
+    receive(LEADER, ENTRIES(LAST, FIRST, FIRST, 1));
+    report(EVENT(LINK_UP, .peer = LEADER, .token = LEADER));
+    receive(FOLLOWER, vote(LEADER));
+    receive(LEADER, vote(LEADER));
+    wait_for_votes();
+    receive(LEADER, MESSAGE(NEW_EPOCH, .epoch = TERM + 1, .round = ATTEMPT + 1));
+    receive(LEADER, MESSAGE(SYNC, .epoch = TERM + 1, .round = ATTEMPT + 1, .sync = ZAB_TRUNC, .zxid = LAST));
+    assert_non_null(find_action(ZAB_TRUNCATE));
+    assert_int_equal(zab_last(core), LAST);
+}
+
+static void a_snapshot_is_installed_once(void **unused)
+{
+    (void)unused;
+    accept_epoch(usual_options());
+    receive(LEADER, SYNC(SNAP, LAST + 4));
+    report(EVENT(SNAPSHOT_DONE, .zxid = LAST + 4));
+    report(EVENT(SNAPSHOT_RECEIVED, .peer = LEADER, .zxid = LAST + 4));
+    assert_null(find_action(ZAB_INSTALL_SNAPSHOT));
 }
 
 static void one_epoch_is_accepted_for_each_attempt(void **unused)
@@ -506,8 +609,13 @@ static void entries_may_overlap_only_with_the_same_entries(void **unused)
     assert_int_equal(find_action(ZAB_APPEND)->skip, 2);
     receive(LEADER, ENTRIES(LAST + 1, FIRST, FIRST, 1));
     expect_refused(LEADER, ENTRIES(LAST + 1, LAST + 2, LAST + 2, 1));
+    follow(usual_options());
+    receive(LEADER, ENTRIES(LAST, FIRST, FIRST, 1));
+    expect_refused(LEADER, ENTRIES(LAST - 1, LAST, LAST + 1, 2));
     follow(purged_options());
     expect_ignored(LEADER, ENTRIES(LAST - 2, LAST - 1, LAST - 1, 1));
+    receive(LEADER, ENTRIES(LAST, FIRST, FIRST, 1));
+    expect_refused(LEADER, ENTRIES(LAST - 2, LAST - 1, LAST + 1, 3));
 }
 
 static void a_sync_of_the_disk_counts_only_within_the_history(void **unused)
@@ -618,6 +726,40 @@ static void a_change_ends_only_with_its_entry_or_its_commit(void **unused)
     assert_true(zab_list_settled(core));
 }
 
+/* With the core, FOLLOWER is a majority of only the old list, and OBSERVER of only the new one. OTHER is in both. */
+static void each_phase_of_a_term_needs_both_lists(void **unused)
+{
+    (void)unused;
+    for (uint32_t peer = FOLLOWER; peer <= OBSERVER; peer += OBSERVER - FOLLOWER) {
+        start(changing_options(LAST));
+        receive(OTHER, vote(SELF));
+        wait_for_votes();
+        expect_ignored(peer, INFO);
+        receive(OTHER, INFO);
+        expect_ignored(peer, PROMISE);
+        receive(OTHER, PROMISE);
+        expect_ignored(peer, IN_SYNC);
+        receive(OTHER, IN_SYNC);
+        assert_int_equal(zab_phase(core), ZAB_BROADCAST);
+    }
+}
+
+static void a_question_in_a_change_needs_both_lists(void **unused)
+{
+    (void)unused;
+    for (uint32_t peer = FOLLOWER; peer <= OBSERVER; peer += OBSERVER - FOLLOWER) {
+        lead();
+        synchronise(OTHER);
+        synchronise(OBSERVER);
+        write_entry(&other_voters);
+        assert_false(zab_is_quorum_with(core, peer));
+        const uint64_t ping = ask_barrier();
+        expect_ignored(peer, MESSAGE(PONG, .epoch = TERM, .round = ping));
+        receive(OTHER, MESSAGE(PONG, .epoch = TERM, .round = ping));
+        assert_non_null(find_action(ZAB_BARRIER_DONE));
+    }
+}
+
 static void only_the_same_voters_confirm_a_change(void **unused)
 {
     (void)unused;
@@ -629,6 +771,8 @@ static void only_the_same_voters_confirm_a_change(void **unused)
     assert_false(zab_list_settled(core));
     create(changing_options(LAST - 1));
     zab_set_list(core, LAST, &(struct zab_list){{{SELF, 0}, {OTHER, 0}, {OBSERVER, STRANGER}}, 3});
+    assert_false(zab_list_settled(core));
+    zab_set_list(core, LAST, &other_voters);
     assert_false(zab_list_settled(core));
     create(purged_options());
     zab_set_list(core, LAST, &other_voters);
@@ -664,6 +808,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_voters_choose_and_promise_an_epoch),
         cmocka_unit_test(a_promise_must_answer_the_invitation),
+        cmocka_unit_test(answers_without_a_promise_do_not_prolong_the_discovery),
         cmocka_unit_test(epochs_do_not_wrap_around),
         cmocka_unit_test(a_follower_that_begins_anew_ends_its_feed),
         cmocka_unit_test(a_term_begins_only_with_its_whole_history_on_a_quorum),
@@ -672,8 +817,14 @@ int main(void)
         cmocka_unit_test(the_commit_point_stays_when_a_follower_leaves),
         cmocka_unit_test(only_a_synchronised_voter_is_a_quorum_with_the_leader),
         cmocka_unit_test(a_barrier_needs_the_pong_of_a_voter_of_this_term),
+        cmocka_unit_test(each_barrier_gets_its_own_answer_after_a_later_ping),
         cmocka_unit_test(a_change_needs_a_majority_of_each_list),
         cmocka_unit_test(a_voter_counts_with_the_directory_that_the_list_names),
+        cmocka_unit_test(a_stalled_leader_does_not_count_its_own_disk),
+        cmocka_unit_test(a_stalled_follower_applies_only_what_is_committed_and_here),
+        cmocka_unit_test(no_epoch_below_the_promise_is_followed),
+        cmocka_unit_test(a_truncation_cuts_the_entries_that_are_not_synced),
+        cmocka_unit_test(a_snapshot_is_installed_once),
         cmocka_unit_test(one_epoch_is_accepted_for_each_attempt),
         cmocka_unit_test(only_one_sync_of_this_attempt_counts),
         cmocka_unit_test(a_sync_must_fit_the_history),
@@ -690,6 +841,8 @@ int main(void)
         cmocka_unit_test(all_founders_must_be_empty),
         cmocka_unit_test(a_joining_replica_founds_nothing),
         cmocka_unit_test(a_change_ends_only_with_its_entry_or_its_commit),
+        cmocka_unit_test(each_phase_of_a_term_needs_both_lists),
+        cmocka_unit_test(a_question_in_a_change_needs_both_lists),
         cmocka_unit_test(only_the_same_voters_confirm_a_change),
         cmocka_unit_test(only_a_linked_peer_of_a_started_core_is_heard),
         cmocka_unit_test(a_peer_that_is_forgotten_takes_no_other_along),
