@@ -29,8 +29,10 @@ target_link_libraries(judge PRIVATE pact_sim)
 
 # The checker of histories judges right, a seed says all of a run, replicas find their ensemble, and a token
 # admits one host. test_cases scripts the faults that seeds once found, test_runtime snapshots and full disks,
-# test_actions what the runtime and Zab tell each other, and test_unloadable a snapshot that no replica loads.
-foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime test_actions test_unloadable)
+# test_actions what the runtime and Zab tell each other, test_disk_faults a fault at each call of the disk,
+# test_questions syncs and leases, and test_unloadable a snapshot that no replica loads.
+foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime test_actions test_disk_faults
+             test_questions test_unloadable)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})
@@ -55,6 +57,8 @@ sim_test(stalls --scene 7 --seeds 1:6)
 # A disk stalls and then is full, so a replica loses entries that it has applied.
 sim_test(stalled_and_full --faults 10240 --no-files --seeds 1:12)
 sim_test(combined --combined --no-files --seeds 1:12)
+sim_test(ambushes --ambushes --seeds 1:100)
+set_tests_properties(sim.ambushes PROPERTIES TIMEOUT 3600) # A seed takes 8 s under the sanitizers.
 sim_test(slow --slow --count 32)
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
@@ -62,7 +66,9 @@ add_dependencies(fast sim)
 add_test(NAME sim.fresh COMMAND sim --count 5000)
 add_test(NAME sim.fresh_slow COMMAND sim --slow --count 2000)
 add_test(NAME sim.fresh_combined COMMAND sim --combined --count 2000)
-set_tests_properties(sim.fresh sim.fresh_slow sim.fresh_combined PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
+add_test(NAME sim.fresh_ambushes COMMAND sim --ambushes --count 5000)
+set_tests_properties(sim.fresh sim.fresh_slow sim.fresh_combined sim.fresh_ambushes
+                     PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
 
 if(PACT_SANITIZE OR NOT PACT_PLANTED)
   return() # planted bugs tell a sanitizer nothing

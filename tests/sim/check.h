@@ -9,6 +9,7 @@
  *   GlobalPrimaryOrder  of two primaries: what the earlier one broadcast is delivered first
  *   InitialHistory      a follower that serves has delivered its leader's initial history
  *   PrimaryIntegrity    a primary has delivered what of earlier ones is ever delivered, before it broadcasts
+ *                       anything that depends on its state
  * And of the whole:
  *   Epochs              a replica saves an epoch after that epoch's history, and before it serves in that epoch
  *   Durability          what is committed is durable on a majority of those that vote
@@ -34,7 +35,8 @@
  *   Predicted           a leader that logs only a request's result has tried it on all that any replica has shown
  *   Members             a connected mount, idle or not, knows its replica's list of members within a second
  *   Liveness            with a majority well again, every mount's writes succeed
- * Those of a mount's view are in view.h, and those of open files in files/files.h. */
+ * Those of a replica's runtime are in contract.h, those of a mount's view in view.h, and those of open files in
+ * files/files.h. */
 #ifndef PACT_SIM_CHECK_H
 #define PACT_SIM_CHECK_H
 

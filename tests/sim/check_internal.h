@@ -39,6 +39,12 @@ struct known_node {
     uint64_t due_us;              /* when the stamps first passed its TTL; 0: not yet */
 };
 
+/* The longest lease that a leader has granted to a session (contract_leases.c). */
+struct lease {
+    uint64_t session, until_us;
+    uint32_t epoch;
+};
+
 struct check {
     struct state *state;
     struct changes changes; /* of the entry in hand */
@@ -56,6 +62,7 @@ struct check {
     size_t proposal_count, proposal_room;
     struct op *ops[BUCKETS];                             /* by hash */
     uint64_t last_session[SESSIONS], last_uid[SESSIONS]; /* of each session, the newest that was done */
+    struct lease leases[SESSIONS];                       /* by hash */
     struct op **all;
     size_t op_count, op_room;
     uint64_t *results; /* the zxids of the OP_RESULT entries, in ascending order */

@@ -152,6 +152,17 @@ static void grow_proposals(struct check *check)
     free(old);
 }
 
+/* These requests of the replicas mean the same whatever the state is, so even a follower may send most of them. A
+ * leader may log them when its history is committed, and apply that history afterwards. */
+static bool needs_no_state(struct cluster *cluster, const struct item *item)
+{
+    struct entry entry;
+    item_decode(cluster, item, &entry);
+    const enum op_kind kind = entry.request.kind;
+    return entry.session == 0 && (kind == OP_CREATE_SESSION || kind == OP_CLOSE_SESSION || kind == OP_SET_MEMBER ||
+                                  kind == OP_SET_ACL || kind == OP_CREDENTIAL);
+}
+
 void check_proposes(struct cluster *cluster, uint32_t id, const struct item *item, uint64_t delivered)
 {
     struct check *check = cluster->check;
@@ -162,7 +173,7 @@ void check_proposes(struct cluster *cluster, uint32_t id, const struct item *ite
         violated(cluster, "Leadership", "replica %u broadcasts " X " without leading its epoch", id, item->zxid);
         return;
     }
-    if (delivered < term->initial)
+    if (delivered < term->initial && !needs_no_state(cluster, item))
         violated(cluster, "PrimaryIntegrity", "replica %u broadcasts " X " having delivered " X " of " X, id,
                  item->zxid, delivered, term->initial);
     if (2 * check->proposal_count >= check->proposal_room)

@@ -254,6 +254,26 @@ static void choose_combined(struct cluster *cluster)
     cluster->counter_last = 0; /* Short terms would end every wedge. */
 }
 
+/* The runs are small, so that many fit into a test. Short sessions bring many heartbeats, and some expiries. */
+static void choose_ambushes(struct cluster *cluster)
+{
+    enum { APPLY_SLOW_MS = 11 }; /* A turn then applies one entry, so a new leader serves before it has caught up. */
+    struct cluster_options *options = &cluster->options;
+    if (options->servers == 0)
+        cluster->server_count = chance(cluster, 700) ? 3 : 5;
+    cluster->mount_count = 3;
+    cluster->large_files = cluster->has_drafts = options->files = false;
+    cluster->apply_us = chance(cluster, 300) ? APPLY_SLOW_MS * MS : 0;
+    cluster->recent_bytes = chance(cluster, 500) ? 16 * KIB : 0;
+    cluster->counter_last = 0; /* Short terms would end every wedge. */
+    options->members = chance(cluster, 750);
+    options->liveness = true;
+    options->faults = 1u << POWER | 1u << PAUSE | 1u << ISOLATE | 1u << CLOG | 1u << WIPE | 1u << FLIP |
+                      1u << MOUNT_PAUSE | 1u << MOUNT_CUT | 1u << MOUNT_END;
+    options->session_ms = (uint32_t)pick_between(cluster, LIMIT_SESSION_TIMEOUT_MIN_MS, 3000);
+    options->snapshot_every = (uint32_t)pick_between(cluster, 10, 60);
+}
+
 static void build(struct cluster *cluster, const struct cluster_options *options, struct outcome *outcome)
 {
     static const unsigned sizes[] = {3, 5, 7, 3, 5};
@@ -279,6 +299,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     cluster->syncs_in_loop = options->slow != SLOW_STALLS && mix(options->seed + 2) % 2 == 0;
     if (options->combined)
         choose_combined(cluster);
+    if (options->ambushes)
+        choose_ambushes(cluster);
     if (options->slow) {
         cluster->options = (struct cluster_options){.slow = options->slow,
                                                     .calm = true,
@@ -298,6 +320,8 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     }
     cluster->arena = arena_new();
     cluster->network = network_new(cluster);
+    if (options->ambushes) /* A second question then often comes before the answer to the first. */
+        network_config(cluster)->delay_us *= pick_between(cluster, 1, 10);
     cluster->check = check_new(cluster);
     cluster->tree = tree_work_new();
     cluster->drafts = drafts_new();

@@ -17,8 +17,10 @@
  *   zk*.c       ZooKeeper's clients, who take a lock and change replicas; tcp.c: their connections
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
  *               faults_combined.c: the faults that only the combined scene has
+ *               faults_ambush.c: faults that wait for a replica's critical moments
  *   slow.c      disks and links that stay slow; carrier.c: the real links of those runs
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
+ *   contract*.c the invariants of each replica's runtime (contract.h)
  * The same seed gives the same run: no address, no real clock, no other chance enters. */
 #ifndef PACT_SIM_CLUSTER_H
 #define PACT_SIM_CLUSTER_H
@@ -38,6 +40,7 @@ enum {
     MS = 1000,                           /* in simulated microseconds */
     RUN_MS = 25000,                      /* the usual duration of a run … */
     LIVENESS_RUN_MS = 44000,             /* … and of one with the second phase, which is its second half */
+    AMBUSH_RUN_MS = 36000,               /* Ambushes have that phase too, but their sessions are short. */
 };
 
 struct cluster;
@@ -54,24 +57,41 @@ enum slow_scene {
     SLOW_STALLS
 };
 
+/* The moments of a replica at which a fault may wait for it (faults_ambush.c). */
+enum critical_moment {
+    AT_PROMISE,
+    AT_NEW_LEADER, /* It saves its current epoch, or its vote. */
+    AT_TRUNCATION,
+    AT_SNAPSHOT, /* The leader has announced one. */
+    AT_INSTALLATION,
+    AT_TAKEOVER,
+    AT_BARRIER,
+    AT_PROPOSAL,
+    AT_LIST_PROPOSED,
+    AT_LIST_RECEIVED,
+    AT_EXPIRY,
+    MOMENTS
+};
+
 struct cluster_options {
     uint64_t seed;
-    unsigned servers;        /* 0: 3, 5 or 7, as the seed says */
-    bool liveness;           /* with the second phase */
-    bool calm;               /* without faults */
-    bool members;            /* who votes changes, whatever the seed says */
-    bool grants;             /* what most mounts may do changes while they do it */
-    bool trace;              /* print what happens */
-    bool large_files;        /* one directory has many megabytes, whatever the seed says */
-    bool drafts;             /* requests are sent in parts, whatever the seed says */
-    bool small_disks;        /* the replicas keep all history, on disks that it soon fills */
-    bool files;              /* programs use open files on the mounts that may write to the root */
-    bool regions;            /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
-    bool combined;           /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */
-    enum slow_scene slow;    /* It takes the place of all other faults, and decides the duration. */
-    bool holder_is_cut_off;  /* SLOW_SEQUEL cuts off the replica of the lock's holder, whatever the seed says */
-    uint32_t faults;         /* only these (1 << enum fault), in quick succession; 0: as the seed says */
-    uint32_t session_ms;     /* the timeout of all mounts' sessions; 0: as the seed says */
+    unsigned servers;       /* 0: 3, 5 or 7, as the seed says */
+    bool liveness;          /* with the second phase */
+    bool calm;              /* without faults */
+    bool members;           /* who votes changes, whatever the seed says */
+    bool grants;            /* what most mounts may do changes while they do it */
+    bool trace;             /* print what happens */
+    bool large_files;       /* one directory has many megabytes, whatever the seed says */
+    bool drafts;            /* requests are sent in parts, whatever the seed says */
+    bool small_disks;       /* the replicas keep all history, on disks that it soon fills */
+    bool files;             /* programs use open files on the mounts that may write to the root */
+    bool regions;           /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
+    bool combined;          /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */
+    bool ambushes;          /* faults at each enum critical_moment, short sessions, many syncs and changes of members */
+    enum slow_scene slow;   /* It takes the place of all other faults, and decides the duration. */
+    bool holder_is_cut_off; /* SLOW_SEQUEL cuts off the replica of the lock's holder, whatever the seed says */
+    uint32_t faults;        /* only these (1 << enum fault), in quick succession; 0: as the seed says */
+    uint32_t session_ms;    /* the timeout of all mounts' sessions; 0: as the seed says */
     uint32_t snapshot_every; /* entries; 0: as the seed says */
     uint32_t stall_ms;       /* SLOW_STALLS stalls only the leader, each time for so long; 0: as the seed says */
     uint64_t duration_ms;
@@ -82,7 +102,7 @@ struct cluster_options {
 
 struct cluster_counts {
     uint64_t events, leaders, entries, written, unknown, refused, synced, expiries;
-    uint64_t crashes, power_losses, partitions, wipes, snapshots, truncations, sessions;
+    uint64_t crashes, power_losses, partitions, wipes, snapshots, truncations, sessions, ambushes;
     uint64_t locked, granted, ephemerals, timed_out; /* at once; to waiters; gone with a session; by their TTL */
     uint64_t changes;                                /* of who votes */
     uint64_t moves;                                  /* of ZooKeeper's clients, to another connection */
@@ -152,9 +172,12 @@ struct cluster {
     bool had_large_directory; /* The large files of a directory have exceeded LIMIT_LISTED_CONTENT_BYTES. */
     unsigned narrowness;      /* A link to a mount is full after so many times fewer bytes than a real one. */
     size_t intake_bytes;      /* the limits of each replica's intake; 0: the usual ones */
+    uint64_t apply_us;        /* Each entry takes so long to apply until the faults end. */
+    size_t recent_bytes;      /* the limit of the entries that each replica keeps in memory; 0: the usual one */
     struct zab_timing timing; /* of all replicas */
     uint32_t counter_last;    /* of an epoch; 0: 32 bits */
     uint64_t tree_bytes;      /* With small disks: the size of a snapshot of the largest tree so far. */
+    uint64_t ambush_rests_us[MOMENTS]; /* No ambush waits at that moment until then. */
     struct network *network;
     struct carriers *carriers; /* NULL without options.slow */
     struct server *servers[SERVERS_MAX];

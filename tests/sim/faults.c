@@ -431,7 +431,9 @@ struct faults *faults_new(struct cluster *cluster)
         faults->pace_us = 300 * MS + faults->pace_us / 4;
     if (cluster->options.combined) /* That scene has further faults, and the ensemble must work between them. */
         faults->pace_us *= 5;
-    faults->heal_us = pick_between(cluster, 200, 3000) * MS;
+    if (cluster->options.ambushes)
+        faults->pace_us *= 3;
+    faults->heal_us = pick_between(cluster, 200, cluster->options.ambushes ? 1200 : 3000) * MS;
     faults->on_leader = (unsigned)pick(cluster, 700);
     if (chance(cluster, 500) && !cluster->options.regions) /* A duplicate would arrive before the original. */
         network_config(cluster)->duplicate_per_mille = (unsigned)pick_between(cluster, 1, 30);
@@ -441,6 +443,8 @@ struct faults *faults_new(struct cluster *cluster)
         later(cluster, run_fault, 0, 0, 0, FIRST_US);
     if (cluster->options.combined)
         faults_combine(cluster);
+    if (cluster->options.ambushes)
+        faults_delay_mounts(cluster);
     if (cluster->options.liveness)
         later(cluster, run_heal, 0, 0, 0, cluster->options.duration_ms / 2 * MS);
     return faults;

@@ -50,6 +50,12 @@ void faults_at_promise(struct cluster *cluster, unsigned follower, unsigned lead
 /* A leader is about to announce a snapshot. The snapshot comes slowly, or only when another replica leads. */
 void faults_at_snapshot(struct cluster *cluster, unsigned leader, unsigned follower);
 
+/* These may strike the running replica, for cluster_options.ambushes. The action is not carried out yet. */
+void faults_at_moment(struct server *server, enum critical_moment moment);
+void faults_at_action(struct server *server, const struct zab_action *action);
+void faults_at_expiry(struct server *leader);      /* The leader has just logged the close of a silent session. */
+void faults_delay_mounts(struct cluster *cluster); /* now and then, for about the timeout of their sessions */
+
 /* A session has logged the first part of a large request: the leader or the session's mount may end before the last. */
 void faults_at_draft(struct cluster *cluster, uint64_t session);
 

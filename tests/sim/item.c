@@ -4,12 +4,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+static void classify(struct item *item)
+{
+    struct entry entry;
+    struct arena *arena = arena_new();
+    const int code = decode_entry(item->bytes, arena, &entry);
+    const struct request *request = &entry.request;
+    assert(code == ERR_OK);
+    item->sets_members = request->kind == OP_SET_MEMBERS && entry.session == 0;
+    if (request->kind == OP_CLOSE_SESSION && request->close_session.reason == CLOSE_EXPIRED)
+        item->expired_session = request->close_session.session;
+    arena_free(arena);
+}
+
 struct item *item_new(uint64_t zxid, struct bytes entry)
 {
     struct item *item = malloc(sizeof *item + entry.len);
     assert(item);
     memcpy(item + 1, entry.at, entry.len);
-    *item = (struct item){1, zxid, fingerprint(entry.at, entry.len, zxid), {item + 1, entry.len}};
+    *item = (struct item){
+        .refs = 1, .zxid = zxid, .hash = fingerprint(entry.at, entry.len, zxid), .bytes = {item + 1, entry.len}};
+    classify(item);
     return item;
 }
 

@@ -7,7 +7,9 @@
 struct item {
     unsigned refs;
     uint64_t zxid, hash;
-    struct bytes bytes; /* the encoded entry, behind this struct */
+    struct bytes bytes;       /* the encoded entry, behind this struct */
+    bool sets_members;        /* It has a list of members. */
+    uint64_t expired_session; /* It closes this session for its silence; 0: it does not. */
 };
 
 struct item *item_new(uint64_t zxid, struct bytes entry);

@@ -9,7 +9,10 @@
 #include "tests/sim/server.h"
 #include "tests/sim/zk.h"
 
-enum { PATIENCE_US = 15000 * MS }; /* more than the longest session and the longest request */
+enum {
+    PATIENCE_US = 15000 * MS,
+    AMBUSH_PATIENCE_US = 12000 * MS
+}; /* more than the longest session and the longest request */
 
 /* As many as a majority, of those whose disks hold what they promised; all of them where some may have no vote. A full
  * disk can keep a founder from getting its vote. */
@@ -115,5 +118,6 @@ void liveness_begin(struct cluster *cluster)
     }
     for (unsigned i = 0; i < cluster->mount_count; i++)
         mount_goes_on(cluster->mounts[i]);
-    event_add(cluster, (struct event){.run = run_expect, .end = ENDS_MAX, .tag = well}, PATIENCE_US);
+    event_add(cluster, (struct event){.run = run_expect, .end = ENDS_MAX, .tag = well},
+              cluster->options.ambushes ? AMBUSH_PATIENCE_US : PATIENCE_US);
 }

@@ -31,6 +31,8 @@ static const char usage[] =
     "  --scene N       as --slow, with this enum slow_scene of cluster.h\n"
     "  --combined      late links, snapshots, stalls, briefly full disks, crashes and changes of members at once,\n"
     "                  with --liveness\n"
+    "  --ambushes      faults wait for promises, truncations, snapshots, barriers, expiries and changes of members,\n"
+    "                  with --liveness\n"
     "  --no-files      no program uses open files\n"
     "  --session MS    the timeout of the mounts' sessions, 1000 to 8000\n"
     "  --duration MS\n"
@@ -77,13 +79,13 @@ static void print_counts(uint64_t seeds, const struct cluster_counts *c, double 
            " holds, %" PRIu64 " let go; open files: %" PRIu64 " programs, %" PRIu64 " commits, %" PRIu64
            " counted, %" PRIu64 " restored; space: %" PRIu64 " drops of history, %" PRIu64 " full disks, %" PRIu64
            " snapshots not stored, %" PRIu64 " leaders full with entries to apply; %" PRIu64
-           " readers overtaken by a snapshot\n",
+           " readers overtaken by a snapshot; %" PRIu64 " ambushes\n",
            seeds, seconds * 1000 / (double)(seeds ? seeds : 1), c->events, c->leaders, c->entries, c->written,
            c->unknown, c->refused, c->synced, c->crashes, c->power_losses, c->partitions, c->wipes, c->snapshots,
            c->truncations, c->expiries, c->locked, c->granted, c->ephemerals, c->timed_out, c->moves, c->client_locks,
            c->client_expiries, c->changes, c->denied, c->drafts, c->resumed_drafts, c->cut_drafts, c->steps, c->reloads,
            c->told, c->holds, c->let_go, c->programs, c->commits, c->counted, c->restored, c->history_drops,
-           c->full_disks, c->failed_installs, c->full_leaders, c->overtaken_readers);
+           c->full_disks, c->failed_installs, c->full_leaders, c->overtaken_readers, c->ambushes);
 }
 
 static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts *sum)
@@ -100,7 +102,7 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
     options.liveness = run->liveness || (!run->single && !run->slow && seed % 5 == 0);
     options.small_disks |= mix(seed) % 3 == 0 && !options.large_files && !options.calm;
     if (options.duration_ms == 0)
-        options.duration_ms = options.liveness ? LIVENESS_RUN_MS : RUN_MS;
+        options.duration_ms = options.ambushes ? AMBUSH_RUN_MS : options.liveness ? LIVENESS_RUN_MS : RUN_MS;
     cluster_run(&options, &outcome);
     add(sum, &outcome.counts);
     if (run->single)
@@ -209,6 +211,9 @@ static bool parse_option(struct run *run, int option)
     case 'A':
         run->options.combined = run->liveness = true;
         return true;
+    case 'B':
+        run->options.ambushes = run->liveness = true;
+        return true;
     case 'n':
         run->options.files = false;
         return true;
@@ -229,17 +234,29 @@ static bool parse_option(struct run *run, int option)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
-        {"slow", no_argument, NULL, 'w'},           {"no-files", no_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},          {"small-disks", no_argument, NULL, 'D'},
-        {"count", required_argument, NULL, 'C'},    {"scene", required_argument, NULL, 'W'},
-        {"combined", no_argument, NULL, 'A'},       {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},
+        {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},
+        {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},
+        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},
+        {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},
+        {"regions", no_argument, NULL, 'R'},
+        {"slow", no_argument, NULL, 'w'},
+        {"no-files", no_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},
+        {"small-disks", no_argument, NULL, 'D'},
+        {"count", required_argument, NULL, 'C'},
+        {"scene", required_argument, NULL, 'W'},
+        {"combined", no_argument, NULL, 'A'},
+        {"ambushes", no_argument, NULL, 'B'},
+        {NULL, 0, NULL, 0},
     };
     struct run run = {.options.files = true, .jobs = 1};
     int option;

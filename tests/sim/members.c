@@ -54,11 +54,9 @@ static void find_voters(const struct cluster *cluster, struct bytes text, struct
 static bool changed_by(struct cluster *cluster, const struct item *item, struct zab_list *list)
 {
     struct entry entry;
-    if (!cluster->options.members)
+    if (!cluster->options.members || !item->sets_members)
         return false;
     item_decode(cluster, item, &entry);
-    if (entry.request.kind != OP_SET_MEMBERS || entry.session != 0)
-        return false;
     find_voters(cluster, entry.request.set_members.list, list);
     return true;
 }
@@ -94,9 +92,9 @@ void members_choose_list(struct server *server)
     if (!membership_find(&chosen, server->id))
         list_machines(cluster->server_count, &chosen);
     for (size_t i = 0; (item = check_entry(cluster, i)) != NULL; i++) {
-        item_decode(cluster, item, &entry);
-        if (entry.request.kind != OP_SET_MEMBERS || entry.session != 0)
+        if (!item->sets_members)
             continue;
+        item_decode(cluster, item, &entry);
         read_list(cluster, entry.request.set_members.list, &members);
         if (membership_find(&members, server->id) && 2 * members.count > cluster->server_count &&
             pick(cluster, ++lists) == 0)

@@ -279,7 +279,7 @@ static void choose_kind(struct mount *mount)
 {
     struct cluster *cluster = mount->cluster;
     mount->has_programs = mount->index < 2 || cluster->options.grants || cluster->options.regions ||
-                          cluster->options.slow || chance(cluster, 350);
+                          cluster->options.slow || cluster->options.ambushes || chance(cluster, 350);
     if (cluster->files && mount->index == 2 && !cluster->options.grants) {
         mount->has_programs = false;
         return;
@@ -390,6 +390,8 @@ void mount_settled(struct mount *mount, uint64_t since_us, uint64_t committed)
     const bool must_write = mount->has_programs || (cluster->options.combined && has_access);
     if (must_write && mount->done_called_us < since_us)
         violated(cluster, "Liveness", "no write of mount %u was committed since all is well", mount->index);
+    if (cluster->options.ambushes && work_has_failed_sync(mount, since_us))
+        violated(cluster, "Liveness", "a sync of mount %u has failed although all is well", mount->index);
     files_settled(mount);
     if (mount->position < committed && has_access)
         violated(cluster, "Liveness", "mount %u stands at %" PRIx64 ", but %" PRIx64 " was committed long ago",

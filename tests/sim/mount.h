@@ -43,6 +43,7 @@ struct mount {
     bool freezes;            /* with its next heartbeat */
     bool leaving;            /* it closes its session, and then begins anew */
     uint64_t done_called_us; /* when the newest write that succeeded was called */
+    uint64_t failed_sync_us; /* when the newest sync that failed was called */
     uint64_t owed_zxid;      /* the list of members that its replica has and that it lacks; 0: there is none */
     uint64_t owed_us;        /* since when the list could have reached it */
 };
@@ -88,7 +89,9 @@ void work_begin(struct mount *mount);
 /* Sets the times of a znode back to long ago: its TTL begins anew. */
 void work_touch(struct mount *mount, const char *name);
 uint64_t work_key_id(const struct mount *mount, unsigned key); /* of its znode; 0: there is none */
-bool work_has_room(const struct mount *mount);                 /* for one more request */
-void work_forget(struct mount *mount);                         /* what it waits for will never be known */
+/* Returns whether a sync that was called since then has failed, or has taken a second. */
+bool work_has_failed_sync(const struct mount *mount, uint64_t since_us);
+bool work_has_room(const struct mount *mount); /* for one more request */
+void work_forget(struct mount *mount);         /* what it waits for will never be known */
 
 #endif

@@ -136,6 +136,7 @@ void operator_copy(struct cluster *cluster, unsigned from, unsigned to)
     server_crash(target, POWER_LOST);
     simdisk_free(target->disk);
     target->disk = simdisk_copy(source->disk);
+    target->promises = source->promises;
 }
 
 void operator_cut(struct cluster *cluster, const char *machines, bool cut)

@@ -49,8 +49,10 @@ static void restart_later(struct server *server)
 static void settle(struct server *server)
 {
     const int failure = server->replica->failure;
-    if (!server->dead)
+    if (!server->dead) {
         watch_turn(server);
+        contract_turn(server);
+    }
     if (!server->dead && failure == ERR_OK)
         return;
     server->failure = failure;
@@ -66,6 +68,8 @@ static void run(struct process *process)
     struct server *server = (struct server *)process;
     if (server->life == 0)
         return;
+    if (server->cluster->recent_bytes) /* Each load of the state resets the limit. */
+        server->replica->recent.max_bytes = server->cluster->recent_bytes;
     loop_run(server);
     settle(server);
 }
@@ -101,6 +105,7 @@ static void end_process(struct server *server)
     if (server->life != 0)
         replica_end(server->replica);
     replica_free(server->replica);
+    contract_end(server);
     server->replica = NULL;
     server->life = 0;
     server->process.stalled_us = server->process.wake_us = 0;
@@ -314,6 +319,7 @@ void server_wipe(struct server *server)
     server->damaged = true;
     server->flipped = server->voter = false;
     server->durable = 0;
+    server->promises = (struct promises){0};
     server->cluster->outcome->counts.wipes++;
     items_free(&server->log);
 }

@@ -156,8 +156,16 @@ int __wrap_store_append(struct store *store, uint64_t zxid, struct bytes entry)
         return code;
     struct item *item = item_new(zxid, entry);
     items_push(&server->log, item);
-    if (zab_role(server->replica->ensemble.zab) == ZAB_LEADING)
+    const bool leads = zab_role(server->replica->ensemble.zab) == ZAB_LEADING;
+    if (leads)
         check_proposes(server->cluster, server->id, item, state_zxid(server->replica->state));
+    contract_appended(server, item);
+    if (item->sets_members)
+        faults_at_moment(server, leads ? AT_LIST_PROPOSED : AT_LIST_RECEIVED);
+    else if (item->expired_session != 0 && leads)
+        faults_at_expiry(server);
+    else if (leads)
+        faults_at_moment(server, AT_PROPOSAL);
     return ERR_OK;
 }
 

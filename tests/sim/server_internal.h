@@ -11,6 +11,7 @@
 
 #include "replica/runtime/loop/runtime.h"
 #include "tests/sim/check.h"
+#include "tests/sim/contract.h"
 #include "tests/sim/network.h"
 #include "tests/sim/plant.h"
 #include "tests/sim/process.h"
@@ -75,12 +76,14 @@ struct server {
     uint64_t snapshot_every;   /* entries */
     struct items log;          /* a copy of the log; it is kept while the process is down */
     uint64_t durable;          /* zxid, as the store last said */
+    struct promises promises;
 
     /* The process. */
     uint64_t life, lives; /* life 0: down */
     struct replica *replica;
     uint64_t initial_history; /* the last zxid in the history of the leader that it follows; 0: none */
     struct role role;
+    struct contract contract;
     struct loop loop;
     struct port *port;
     struct mesh *mesh;

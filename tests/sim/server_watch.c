@@ -40,8 +40,11 @@ static void on_applied(struct replica *replica, const struct entry *entry, const
     if (!server->dead) {
         deliver_up_to(server, entry->zxid);
         check_applied(server->cluster, server->id, entry->zxid, state_digest(replica->state), result);
+        contract_applied(server, entry);
     }
     server->applied(replica, entry, result);
+    if (server->cluster->apply_us != 0 && !server->cluster->healed)
+        process_block(&server->process, server->cluster->apply_us);
 }
 
 void watch_begin(struct server *server)
@@ -53,6 +56,7 @@ void watch_begin(struct server *server)
     server->loaded = state_zxid(server->replica->state);
     server->unchecked = true;
     server->losses = 0;
+    contract_begin(server);
 }
 
 void watch_turn(struct server *server)
@@ -144,6 +148,7 @@ static void see_action(struct server *server, const struct zab *zab, const struc
 {
     struct cluster *cluster = server->cluster;
     note(cluster, 'A', action->kind, (uint64_t)action->peer << 48 ^ action->zxid);
+    faults_at_action(server, action);
     if (zab_role(zab) != ZAB_FOLLOWING)
         server->initial_history = 0;
     if (action->kind == ZAB_ROLE && action->role != ZAB_LOOKING)
@@ -175,7 +180,7 @@ void __wrap_zab_step(struct zab *zab, const struct zab_event *event, struct zab_
     }
     if (event->kind == ZAB_WITHDRAWN && zab_role(zab) == ZAB_LEADING)
         server->cluster->outcome->counts.full_leaders += event->zxid > state_zxid(server->replica->state);
-    __real_zab_step(zab, event, update);
+    contract_step(server, event, update, __real_zab_step);
     for (; next < update->count && !server->dead; next++)
         see_action(server, zab, &update->list[next]);
     if (server->cluster->outcome->failed) /* An assertion of the runtime would hide the violation. */

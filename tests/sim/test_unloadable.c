@@ -145,11 +145,13 @@ static void a_start_that_falls_back_keeps_the_older_snapshot(void **unused)
     expect_pass(refuse_a_place);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refused_record_keeps_the_log_until_a_snapshot_loads),
         cmocka_unit_test(a_start_that_falls_back_keeps_the_older_snapshot),
     };
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

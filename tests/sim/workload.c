@@ -103,6 +103,8 @@ static void read_back(void *arg, const struct result *result)
     forget(mount, op);
     if (result->code == ERR_OK)
         op->value = key_value(mount, op->key);
+    else
+        mount->failed_sync_us = op->called_us;
     trace(mount->cluster, "mount %u: #%llu reads k%u: %s, %llu", mount->index, (unsigned long long)op->uid, op->key,
           error_name(result->code), (unsigned long long)op->value);
     check_returned(mount->cluster, op, result->code == ERR_OK, result);
@@ -115,6 +117,17 @@ void work_forget(struct mount *mount)
             check_returned(mount->cluster, mount->ops[i], false, &(struct result){.code = ERR_OUTCOME_UNKNOWN});
         mount->ops[i] = NULL;
     }
+}
+
+bool work_has_failed_sync(const struct mount *mount, uint64_t since_us)
+{
+    enum { SYNC_US = 1000 * MS };
+    for (size_t i = 0; i < MOUNT_OPS; i++) {
+        const struct op *op = mount->ops[i];
+        if (op && op->type == DO_GET && op->called_us >= since_us && op->called_us + SYNC_US < mount->cluster->now_us)
+            return true;
+    }
+    return mount->failed_sync_us >= since_us;
 }
 
 bool work_has_room(const struct mount *mount)
@@ -185,7 +198,7 @@ void work_submit(struct mount *mount, struct op new, const struct request *reque
 
 static size_t register_words(const struct cluster *cluster)
 {
-    if (cluster->options.combined)
+    if (cluster->options.combined || cluster->options.ambushes)
         return PURGING_WORDS;
     return cluster->options.grants ? PREDICTED_WORDS : 1;
 }
@@ -282,13 +295,27 @@ static void one(struct mount *mount)
         programs_turn(mount);
 }
 
+/* Only what the replicas must agree on is asked for. The tree's operations would cost most of the run's time. */
+static void one_in_ambush(struct mount *mount)
+{
+    const uint64_t kind = pick(mount->cluster, 100);
+    if (mount->cluster->options.members && mount->index == 0 && chance(mount->cluster, 150))
+        members_turn(mount);
+    if (kind < 45 || mount->cluster->healed) /* Liveness needs a write of each mount. */
+        put_or_swap(mount, false);
+    if (kind >= 45 && kind < 85)
+        get(mount);
+    else if (kind >= 85)
+        programs_turn(mount);
+}
+
 static void run_work(struct cluster *cluster, struct event *event)
 {
     struct mount *mount = cluster->mounts[event->end - SERVERS_MAX];
     programs_tend(mount);
     unsigned count = chance(cluster, 80) ? MOUNT_OPS : 1;
     for (unsigned i = 0; i < count; i++)
-        one(mount);
+        (cluster->options.ambushes ? one_in_ambush : one)(mount);
     event_add(cluster, *event, spread(cluster, mount->think_us) + MS);
 }
 

@@ -7,6 +7,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/zk/convert/convert.h"
+#include "tests/sim/network.h"
 
 #define LOCK_PATH "/zlock"
 
@@ -18,6 +19,8 @@ struct client {
     int64_t lock_session;    /* LOCK_HELD: the session that has the lock */
     uint64_t lock_until_us;  /* LOCK_HELD: when the program unlocks. LOCK_WANTED: when it asks */
     uint64_t done_called_us; /* when the newest request that succeeded was made */
+    bool syncs;              /* A sync is under way, … */
+    uint64_t sync_covers;    /* … and this was committed before it. */
     uint32_t watched_by;     /* LOCK_AWAITED: the connection that has the watch */
 };
 
@@ -97,6 +100,16 @@ static void ask_for_lock(struct client *client)
         &client->lock);
 }
 
+static void ask_for_sync(struct client *client)
+{
+    if (client->syncs || !zk_driver_takes_request(&client->driver))
+        return;
+    client->syncs = true;
+    client->sync_covers = check_committed(client->driver.cluster);
+    zk_driver_ask(&client->driver, &(struct zk_request){.op = ZK_OP_SYNC, .path = convert_bytes(bytes_of_text("/"))},
+                  &client->syncs);
+}
+
 static void take_lock(struct client *client)
 {
     struct cluster *cluster = client->driver.cluster;
@@ -147,12 +160,23 @@ static void see_created(struct client *client, struct op *op, const struct zk_re
         client->lock = LOCK_WANTED;
 }
 
+static void see_synced(struct client *client, const struct zk_reply_header *header)
+{
+    client->syncs = false;
+    if (header && header->error == ZK_OK && (uint64_t)header->zxid < client->sync_covers)
+        violated(client->driver.cluster, "Sync",
+                 "client %u is at %" PRIx64 " after a sync, but %" PRIx64 " was committed", client->driver.index,
+                 (uint64_t)header->zxid, client->sync_covers);
+}
+
 static void on_answer(struct zk_driver *driver, void *tag, const struct zk_reply_header *header,
                       const struct zk_reply *reply)
 {
     struct client *client = (struct client *)driver;
     if (tag == &client->lock)
         see_lock(client, header, reply);
+    else if (tag == &client->syncs)
+        see_synced(client, header);
     else if (tag)
         see_created(client, tag, header);
 }
@@ -199,6 +223,20 @@ static void run_program(struct cluster *cluster, struct event *event)
     event_add(cluster, *event, pick_between(cluster, 20, rests ? 5000 : 500) * MS);
 }
 
+static void run_sync(struct cluster *cluster, struct event *event)
+{
+    ask_for_sync(&cluster->zk->clients[event->tag]);
+}
+
+/* All clients sync within a few round trips, so that those of one replica meet each other's questions. */
+static void run_syncs(struct cluster *cluster, struct event *event)
+{
+    for (unsigned i = 0; i < ZK_CLIENTS; i++)
+        event_add(cluster, (struct event){.run = run_sync, .end = ENDS_MAX, .other = ENDS_MAX, .tag = i},
+                  pick(cluster, 4 * network_config(cluster)->delay_us));
+    event_add(cluster, *event, pick_between(cluster, 100, 600) * MS);
+}
+
 struct zk_clients *zk_clients_new(struct cluster *cluster)
 {
     static const struct zk_driver_events events = {on_answer, on_notify, on_hear};
@@ -216,6 +254,8 @@ struct zk_clients *zk_clients_new(struct cluster *cluster)
         zk_driver_start(&zk->clients[i].driver);
         event_add(cluster, (struct event){.run = run_program, .end = ENDS_MAX, .other = ENDS_MAX, .tag = i}, 0);
     }
+    if (cluster->options.ambushes)
+        event_add(cluster, (struct event){.run = run_syncs, .end = ENDS_MAX, .other = ENDS_MAX}, 0);
     return zk;
 }
 

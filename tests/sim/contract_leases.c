@@ -1,0 +1,94 @@
+/* Checks Lease of contract.h. A script may found several ensembles whose sessions share ids, so scripts have no leases.
+ */
+#include <inttypes.h>
+
+#include "proto/base/number.h"
+#include "replica/state/apply/apply.h"
+#include "tests/sim/check_internal.h"
+#include "tests/sim/server_internal.h"
+
+/* A mount gives up at 7/8 of its timeout, which leaves room for the drift of the clocks. The leader's clock may be fast
+ * by 2 %. A ZooKeeper client may use all of its timeout. */
+enum { MOUNT_LEASE_PERCENT = 97, PERCENT = 100 };
+
+static struct lease *lease_of(const struct server *server, uint64_t session)
+{
+    return &server->cluster->check->leases[mix(session) % SESSIONS];
+}
+
+/* Returns 0 if this leader owes the session nothing. It is not bound by a later leader, because it can commit no more.
+ */
+static uint64_t owed_until_us(const struct server *server, uint64_t session)
+{
+    const struct lease *lease = lease_of(server, session);
+    return lease->session == session && lease->epoch <= zab_epoch(server->replica->ensemble.zab) ? lease->until_us : 0;
+}
+
+static uint64_t process_now_us(const struct server *server)
+{
+    return number_max(server->cluster->now_us, server->process.blocked_us);
+}
+
+void leases_grant(struct server *server, uint64_t session, uint64_t asked_us)
+{
+    const struct replica *replica = server->replica;
+    const struct items *log = &server->log;
+    struct session_info info;
+    if (server->dead)
+        return;
+    const bool lives = state_session(replica->state, session, &info) && !info.closing;
+    require(server, lives, "Lease", "renews session %" PRIu64 ", which has ended", session);
+    log_follow(server);
+    for (size_t i = items_after(log, state_zxid(replica->state)); i < log->count; i++)
+        require(server, log->list[i]->expired_session != session, "Lease",
+                "renews session %" PRIu64 ", which expires at %" PRIx64, session, log->list[i]->zxid);
+    if (!lives || server->cluster->options.script)
+        return;
+    const uint64_t for_us = (uint64_t)info.timeout_ms * MS * (info.client ? PERCENT : MOUNT_LEASE_PERCENT) / PERCENT;
+    if (asked_us + for_us > owed_until_us(server, session) &&
+        lease_of(server, session)->epoch <= zab_epoch(replica->ensemble.zab))
+        *lease_of(server, session) = (struct lease){session, asked_us + for_us, zab_epoch(replica->ensemble.zab)};
+}
+
+/* A session that the table lacks would never expire, and one that the state lacks would be renewed. */
+void leases_check_table(struct server *server)
+{
+    struct replica *replica = server->replica;
+    struct session_info info;
+    unsigned count = 0;
+    if (server->contract.table_zxid == state_zxid(replica->state))
+        return;
+    server->contract.table_zxid = state_zxid(replica->state);
+    for (uint64_t id = 0; state_next_session(replica->state, &id, &info); count++)
+        require(server, session_table_find(&replica->session_table, info.id), "Lease",
+                "keeps no time for session %" PRIu64, info.id);
+    require(server, count == HASH_COUNT(replica->session_table.sessions), "Lease", "keeps a session that has ended");
+}
+
+void leases_check_deadlines(struct server *server)
+{
+    const struct session_table *table = &server->replica->session_table;
+    if (!replica_leads(server->replica))
+        return;
+    const uint64_t now_ms = table->now_ms + (clock_ms() - table->clock_ms);
+    for (const struct live_session *session = table->sessions; session; session = session->hh.next) {
+        const uint64_t deadline_ms = number_max(session_table_deadline_ms(session), now_ms);
+        require(server, process_now_us(server) + (deadline_ms - now_ms) * MS >= owed_until_us(server, session->id),
+                "Lease", "would end session %" PRIu64 " before its lease", session->id);
+    }
+}
+
+/* A client that takes its session over trusts that session from its request on. A session whose close is applied gets
+ * a second close when its znodes are deleted. */
+void leases_check_proposal(struct server *server, const struct item *item)
+{
+    struct session_info info;
+    struct entry entry;
+    const uint64_t session = item->expired_session;
+    item_decode(server->cluster, item, &entry);
+    if (entry.request.kind == OP_TAKE_SESSION)
+        leases_grant(server, entry.request.take_session.session, server->cluster->now_us);
+    if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing)
+        require(server, process_now_us(server) >= owed_until_us(server, session), "Lease",
+                "ends session %" PRIu64 " before its lease", session);
+}
