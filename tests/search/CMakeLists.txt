@@ -37,7 +37,7 @@ endif()
 add_test(NAME search.replay COMMAND zab_search MINORITY write:1 sync:1)
 set_tests_properties(search.replay PROPERTIES LABELS "search;default" PASS_REGULAR_EXPRESSION "sync:1\n.*WRONG: Majority")
 
-# The mutants of Zab have a build of their own.
+# The mutants have a build of their own.
 if(NOT PACT_SANITIZE)
   add_test(NAME search.mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.py ${CMAKE_CURRENT_BINARY_DIR}/mutants)
   set_tests_properties(search.mutants PROPERTIES LABELS "${SOAK_labels}" TIMEOUT 10800 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
