@@ -10,9 +10,10 @@ cd "$WORK" || exit 1
 start_pactd
 boot_host a -o session_timeout=300s
 boot_host b -o session_timeout=300s
+# Each reader locks the byte that its pid names, so LMDB itself refuses a reader whose pid is in use on another host.
+on b sh -c 'echo 20000 >/proc/sys/kernel/ns_last_pid' || skip "the hosts cannot get different pids"
 
-# The arguments are the path, the role, and the seconds for which the database stays open. A reader locks the byte of its pid,
-# which a process of the other host may have too. So the user that stays has the role of a writer.
+# The arguments are the path, the role, and the seconds for which the database stays open.
 program=(python3 -uc 'import lmdb, sys, time
 path, role, seconds = sys.argv[1:]
 with lmdb.open(path, map_size=1 << 20, subdir=not path.endswith(".db"), readonly=role == "read") as database:
@@ -32,7 +33,7 @@ for names in store:store/lock.mdb single.db:single.db-lock; do
     eventually is_unlocked
     check "$database: the hosts take turns" reads b "$database"
     eventually is_unlocked
-    spawn a "${program[@]}" "a/$database" fill 1000 >"$database.said"
+    spawn a "${program[@]}" "a/$database" read 1000 >"$database.said"
     eventually test -s "$database.said"
     check "  and one host has two users" reads a "$database"
     check "  without a warning" test "$(warnings a "$table") $(warnings b "$table")" = '0 0'
