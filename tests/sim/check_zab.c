@@ -152,15 +152,29 @@ static void grow_proposals(struct check *check)
     free(old);
 }
 
-/* These requests of the replicas mean the same whatever the state is, so even a follower may send most of them. A
- * leader may log them when its history is committed, and apply that history afterwards. */
+/* A leader may log these requests when its history is committed, and apply that history afterwards. A follower, which
+ * may lag by any amount, sends the same requests. The exception is the name of a data directory, which repeats what
+ * that directory's replica has said. */
 static bool needs_no_state(struct cluster *cluster, const struct item *item)
 {
     struct entry entry;
     item_decode(cluster, item, &entry);
-    const enum op_kind kind = entry.request.kind;
-    return entry.session == 0 && (kind == OP_CREATE_SESSION || kind == OP_CLOSE_SESSION || kind == OP_SET_MEMBER ||
-                                  kind == OP_SET_ACL || kind == OP_CREDENTIAL);
+    const struct request *request = &entry.request;
+    if (entry.session != 0)
+        return false;
+    switch (request->kind) {
+    case OP_CREATE_SESSION:
+    case OP_SET_MEMBER:
+        return true;
+    case OP_CLOSE_SESSION:
+        return request->close_session.reason == CLOSE_BY_OWNER;
+    case OP_CREDENTIAL:
+        return request->credential.action == CREDENTIAL_SEEN;
+    case OP_SET_ACL: /* The request names the version of the ACL that it replaces. */
+        return request->set_acl.at.id == ROOT_ID && request->set_acl.at.path.len == 0;
+    default:
+        return false;
+    }
 }
 
 void check_proposes(struct cluster *cluster, uint32_t id, const struct item *item, uint64_t delivered)

@@ -73,11 +73,12 @@ static void expire_session(struct replica *replica, struct live_session *session
     report(REPORT_INFO, "session %" PRIu64 ": expired, silent for %u ms", session->id, session->timeout_ms);
 }
 
-/* A session's deadline only moves forward, so no scan is needed before the earliest deadline that the last scan saw. */
+/* A session's deadline only moves forward, so no scan is needed before the earliest deadline that the last scan saw.
+ * A new leader waits until it has applied its history, in which a client may have lengthened its timeout. */
 void due_expire(struct replica *replica)
 {
     struct session_table *table = &replica->session_table;
-    if (table->now_ms < table->expiry_ms || replica->full)
+    if (table->now_ms < table->expiry_ms || replica->full || replica->leader.taking_over)
         return;
     table->expiry_ms = UINT64_MAX;
     for (struct live_session *session = table->sessions; session; session = session->hh.next) {
