@@ -384,6 +384,7 @@ int log_write_mark(struct store *store, const struct record *record)
     if (code != ERR_OK)
         return code;
     struct part *part;
+    store_plan_snapshot(store, 0);
     code = part_for(store, RECORD_HEAD_BYTES, &part);
     bool restart = record->kind == RECORD_RESTART;
     if (code == ERR_OK && restart)

@@ -163,6 +163,7 @@ struct store {
     uint64_t since_entries, since_bytes; /* store->entries and ->bytes at the newest snapshot's zxid */
     atomic_bool writing;                 /* a snapshot writer is at work */
     _Atomic uint64_t reserved_bytes;     /* what that writer has yet to write, and new segments must leave free */
+    _Atomic uint64_t planned_bytes;      /* store_plan_snapshot */
 
     uint64_t losses; /* store_history_losses */
     char loss_text[TEXT_BYTES];

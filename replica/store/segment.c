@@ -73,14 +73,23 @@ static int fill(const struct store *store, uint64_t number, char *text)
     return code;
 }
 
+static bool takes_space_of_snapshot(const struct store *store)
+{
+    const bool is_writing = store->writing;
+    const uint64_t bytes = is_writing ? store->reserved_bytes : store->planned_bytes;
+    if (bytes == 0)
+        return false;
+    const uint64_t room = store_room_bytes(store);
+    return (is_writing || room >= bytes) && room < bytes + store_segment_bytes(store);
+}
+
 /* Its content is durable before it has its name, and the name before anything is written to it. */
 static int segment_create(const struct store *store, uint64_t number, struct segment *segment, char *text)
 {
     const struct disk *disk = &store->disk;
     char name[NAME_BYTES];
     segment_name(number, name);
-    const uint64_t reserved = store->reserved_bytes;
-    if (reserved > 0 && store_room_bytes(store) < reserved + store_segment_bytes(store))
+    if (takes_space_of_snapshot(store))
         return error_say(ERR_NO_SPACE, text, TEXT_BYTES, "%s: the free space is needed for a snapshot", name);
     int rc = disk->unlink(disk->self, SEGMENT_TMP);
     if (rc != 0 && rc != -ENOENT)

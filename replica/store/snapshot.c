@@ -108,6 +108,11 @@ void snapshot_writer_reserve(struct snapshot_writer *writer, uint64_t bytes)
     writer->store->reserved_bytes = bytes;
 }
 
+void store_plan_snapshot(struct store *store, uint64_t bytes)
+{
+    store->planned_bytes = bytes;
+}
+
 int snapshot_writer_add(struct snapshot_writer *writer, const void *at, size_t len)
 {
     const uint8_t *from = at;

@@ -39,8 +39,6 @@ void server_enlarge_disk(struct server *server)
     if (server->disk_bytes == 0)
         return;
     server->disk_bytes = server->first_disk_bytes + 3 * server->cluster->tree_bytes + SPARE_SEGMENTS * SEGMENT_BYTES;
-    if (server->cluster->options.ambushes) /* That scene's large writes fill such a disk between two snapshots. */
-        server->disk_bytes = 0;
     simdisk_set_capacity(server->disk, server->disk_bytes);
 }
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "replica/runtime/history/audit_keep.h"
+#include "replica/runtime/loop/pipeline.h"
 
 enum {
     BYTES_PER_NODE = 150,
@@ -35,6 +36,13 @@ static void report_loss(struct replica *replica)
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = base});
 }
 
+/* A full replica learns of no further commit. If a snapshot would free none of its log, only more log can help. */
+static bool awaits_snapshot(const struct replica *replica)
+{
+    return !replica->full || pipeline_lags(replica) ||
+           (replica_is_committed(replica) && store_snapshot_frees_log(replica->store, state_zxid(replica->state)));
+}
+
 /* A replica that writes nothing keeps its history, even if another program fills the disk. */
 bool disk_room_look(struct replica *replica)
 {
@@ -42,6 +50,7 @@ bool disk_room_look(struct replica *replica)
     const bool has_grown = room->segment != store_segment_number(replica->store);
     if (has_grown)
         disk_room_make(replica);
+    store_plan_snapshot(replica->store, awaits_snapshot(replica) ? disk_room_snapshot_bytes(replica) : 0);
     if (replica->full)
         audit_keep_yield(replica);
     if (room->losses != store_history_losses(replica->store))

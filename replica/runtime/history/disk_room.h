@@ -1,7 +1,8 @@
 /*
  * disk_room.h - keeps enough space free for the next snapshot. Only a snapshot lets the log shrink, so a replica whose
  * log has taken that space stays full until an operator helps. The history gives way first. If that is not enough, the
- * next snapshot is due early (checkpoint.c).
+ * next snapshot is due early (checkpoint.c). At last the log stops short of that space, and the replica is full until
+ * the snapshot is written. The space is that for the present tree, which entries that are not applied yet may enlarge.
  */
 #ifndef PACT_DISK_ROOM_H
 #define PACT_DISK_ROOM_H
@@ -13,8 +14,8 @@ uint64_t disk_room_snapshot_bytes(const struct replica *replica);
 /* Drops history until a snapshot, a few segments and the trail fit. If they do not fit even without the trail,
  * sets disk_room.is_short and removes the trail's file. */
 void disk_room_make(struct replica *replica);
-/* Runs in each turn. Makes room if the log has begun a segment, and returns true if that has left too little. Reports
- * lost history to the operator and to Zab. */
+/* Runs in each turn. Makes room if the log has begun a segment, and returns true if that has left too little. Tells
+ * the store what the log must leave free. Reports lost history to the operator and to Zab. */
 bool disk_room_look(struct replica *replica);
 
 #endif
