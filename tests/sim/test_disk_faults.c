@@ -37,17 +37,22 @@ static bool is_beyond_step;   /* The step has needed fewer calls. */
 
 /* --- the steps --- */
 
-static struct server *prepare_installation(struct cluster *cluster, struct roles roles)
+static void write_large(struct cluster *cluster, uint64_t pause_ms)
 {
     static const uint8_t content[LARGE_BYTES];
     const struct edit edit = {.kind = EDIT_PUT, .data = {content, sizeof content}};
     const struct request write = {
         .kind = OP_WRITE,
         .write = {.at = {ROOT_ID, bytes_of_text("kept")}, .version = NO_VERSION_CHECK, .edits = &edit, .count = 1}};
+    operator_propose(cluster, &write, pause_ms);
+}
+
+static struct server *prepare_installation(struct cluster *cluster, struct roles roles)
+{
     const uint64_t last = items_last(server_log(roles.follower));
     cut_off(roles.follower, true);
     while (server_log(roles.leader)->floor <= last && !cluster->outcome->failed)
-        operator_propose(cluster, &write, LOOK_MS);
+        write_large(cluster, LOOK_MS);
     cut_off(roles.follower, false);
     return roles.follower;
 }
@@ -97,6 +102,15 @@ static struct server *prepare_snapshot(struct cluster *cluster, struct roles rol
     for (unsigned i = 0; i < SNAPSHOT_ENTRIES; i++)
         operator_propose(cluster, &(struct request){.kind = OP_NOOP}, 0);
     return roles.leader;
+}
+
+/* The follower's worker thread syncs entries that cross the end of a segment. */
+static struct server *prepare_worker_sync(struct cluster *cluster, struct roles roles)
+{
+    roles.follower->replica->log_sync.by_worker_ms = UINT64_MAX;
+    for (unsigned i = 0; i < SEGMENT_BYTES / LARGE_BYTES + 1; i++)
+        write_large(cluster, 0);
+    return roles.follower;
 }
 
 /* --- the runs --- */
@@ -154,6 +168,7 @@ int main(int argc, char **argv)
         {CASE(prepare_following, UINT32_MAX)},
         {CASE(prepare_naming, UINT32_MAX)},
         {CASE(prepare_snapshot, SNAPSHOT_ENTRIES)},
+        {CASE(prepare_worker_sync, UINT32_MAX)},
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

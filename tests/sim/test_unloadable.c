@@ -1,5 +1,5 @@
-/* A bug makes the loader refuse the snapshots of all replicas. The replicas must keep the data from which they can
- * start. */
+/* Gives replicas data that they cannot load, because of a bug in the loader, a read error or a newer state version. A
+ * replica must keep the data from which it can start, and must never go on with a part of its state. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,11 +7,15 @@
 
 #include <cmocka.h>
 
+#include "replica/runtime/ensemble/start.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "replica/state/internal.h"
+#include "replica/state/load/loader.h"
 #include "replica/state/load/record_read.h"
-#include "tests/sim/operator.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/server_internal.h"
 #include "tests/sim/wrap.h"
+#include "tests/sim/zab_facts.h"
 
 WRAP(record_read_node);
 WRAP(tree_adopt);
@@ -145,11 +149,198 @@ static void a_start_that_falls_back_keeps_the_older_snapshot(void **unused)
     expect_pass(refuse_a_place);
 }
 
+/* --- a start that cannot load everything --- */
+
+static enum { READS_ALL, SNAPSHOT_FAILS, LOG_FAILS, LOG_ENDS } next_read; /* The fault happens once. */
+
+WRAP(snapshot_reader_next);
+int __wrap_snapshot_reader_next(struct snapshot_reader *reader, void *to, size_t cap, size_t *len)
+{
+    if (next_read != SNAPSHOT_FAILS)
+        return __real_snapshot_reader_next(reader, to, cap, len);
+    next_read = READS_ALL;
+    return ERR_IO;
+}
+
+WRAP(log_reader_next);
+int __wrap_log_reader_next(struct log_reader *reader, uint64_t *zxid, struct bytes *entry)
+{
+    if (next_read != LOG_FAILS && next_read != LOG_ENDS)
+        return __real_log_reader_next(reader, zxid, entry);
+    const int code = next_read == LOG_FAILS ? ERR_IO : ERR_OK;
+    next_read = READS_ALL;
+    *zxid = 0;
+    return code;
+}
+
+static void expect_no_start(struct server *server, int code)
+{
+    restart(server, PROCESS_KILLED);
+    expect_that(server->cluster, server->life == 0, "the replica does not start");
+    expect_ended(server->cluster, server->index + 1, code);
+}
+
+/* The newest snapshot has "spoilt", an older one does not, and the log has the later znode "last". */
+static struct server *prepare_start(struct cluster *cluster)
+{
+    const uint64_t spoilt = start_and_spoil(cluster);
+    struct server *server = cluster->servers[1];
+    for (unsigned i = 0; i <= SNAPSHOT_EVERY && store_snapshot_zxid(server->replica->store) < spoilt; i++)
+        write_content(cluster);
+    server->replica->history.checkpoint.every_entries = UINT32_MAX;
+    const uint64_t last = operator_write(cluster, "last"), snapshot = store_snapshot_zxid(server->replica->store);
+    expect_that(cluster, spoilt <= snapshot && snapshot < last, "a start needs both the snapshot and the log");
+    return server;
+}
+
+static void fail_reads(struct cluster *cluster)
+{
+    struct server *server = prepare_start(cluster);
+    next_read = SNAPSHOT_FAILS;
+    expect_no_start(server, ERR_IO);
+    next_read = LOG_FAILS;
+    expect_no_start(server, ERR_IO);
+    restart_all(cluster, "last");
+}
+
+static void a_read_error_ends_the_start(void **unused)
+{
+    (void)unused;
+    expect_pass(fail_reads);
+}
+
+static void end_log_early(struct cluster *cluster)
+{
+    struct server *server = prepare_start(cluster);
+    bug = REFUSES_PLACE;
+    next_read = LOG_ENDS;
+    expect_no_start(server, ERR_CORRUPT);
+}
+
+/* The replica has acknowledged all that its newest snapshot holds. */
+static void a_start_that_falls_back_must_reach_the_newest_snapshot(void **unused)
+{
+    (void)unused;
+    expect_pass(end_log_early);
+}
+
+/* --recover loads the state a second time, after its wait for the other members. */
+static void fail_second_load(struct cluster *cluster)
+{
+    prepare_start(cluster);
+    operator_stop(cluster, THREE_MEMBERS);
+    operator_start(cluster, "2", THREE_MEMBERS, RECOVER);
+    next_read = SNAPSHOT_FAILS;
+    expect_ended(cluster, 2, ERR_IO);
+}
+
+static void a_read_error_ends_a_recovery(void **unused)
+{
+    (void)unused;
+    expect_pass(fail_second_load);
+}
+
+/* --- a newer state version --- */
+
+static bool is_older_release; /* The replicas that start lack the newest state version. */
+static uint64_t applied_zxid; /* of the last entry that note_applying has seen */
+
+WRAP(start_load);
+int __wrap_start_load(struct replica *replica, char *text, size_t text_len)
+{
+    if (is_older_release)
+        replica->state_version_max = STATE_VERSION - 1;
+    return __real_start_load(replica, text, text_len);
+}
+
+static void note_applying(struct replica *replica, const struct entry *entry)
+{
+    (void)replica;
+    applied_zxid = entry->zxid;
+}
+
+static void meet_newer_version(struct cluster *cluster)
+{
+    const struct request raise = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION};
+    is_older_release = true;
+    for (unsigned i = 0; i < REPLICAS; i++)
+        cluster->servers[i]->snapshot_every = UINT32_MAX;
+    const struct roles roles = start_ensemble(cluster);
+    roles.leader->replica->state_version_max = roles.other->replica->state_version_max = STATE_VERSION;
+    roles.follower->replica->applying = note_applying;
+    applied_zxid = 0;
+    struct process *before = process_enter(&roles.leader->process);
+    pipeline_propose_own(roles.leader->replica, &raise);
+    process_leave(before);
+    const uint64_t zxid = operator_write(cluster, "newer");
+    expect_ended(cluster, roles.follower->index + 1, ERR_BAD_FORMAT);
+    expect_that(cluster, applied_zxid == 0, "the follower has applied no entry of the newer version");
+    expect_no_start(roles.follower, ERR_BAD_FORMAT);
+
+    roles.other->replica->history.checkpoint.every_entries = 1;
+    cluster_pass(cluster, 1000);
+    expect_that(cluster, store_snapshot_zxid(roles.other->replica->store) == zxid, "a snapshot has that version");
+    expect_no_start(roles.other, ERR_BAD_FORMAT);
+    is_older_release = false;
+    restart_all(cluster, "newer");
+}
+
+static void an_older_release_neither_applies_nor_loads_a_newer_version(void **unused)
+{
+    (void)unused;
+    expect_pass(meet_newer_version);
+}
+
+/* --- the leader's snapshot --- */
+
+static enum { FEEDS_ALL, FEED_FAILS, FEED_IS_LOST } feeding; /* A lost feed shows only at the snapshot's end. */
+
+WRAP(loader_feed);
+int __wrap_loader_feed(struct snapshot_loader *loader, const void *at, size_t len)
+{
+    if (feeding == FEEDS_ALL || loader != server_running()->replica->ensemble.install.loader)
+        return __real_loader_feed(loader, at, len);
+    return feeding == FEED_FAILS ? ERR_CORRUPT : ERR_OK;
+}
+
+static void refuse_installation(struct cluster *cluster)
+{
+    const struct roles roles = start_ensemble(cluster);
+    const uint64_t kept = operator_write(cluster, "busy"), life = roles.follower->life;
+    cut_off(roles.follower, true);
+    fill_segments(cluster);
+    operator_write(cluster, "last");
+    cut_off(roles.follower, false);
+    cluster_pass(cluster, 3000);
+    assert_int_equal(roles.follower->life, life);
+    const struct replica *replica = roles.follower->replica;
+    expect_that(cluster, replica->ensemble.install_failure.health == INSTALL_PAUSED, "the follower pauses");
+    expect_that(cluster, zab_facts(replica->ensemble.zab).full, "Zab knows of the pause");
+    expect_that(cluster, state_zxid(replica->state) == kept && zab_last(replica->ensemble.zab) == kept,
+                "the follower keeps its state and its history");
+    feeding = FEEDS_ALL;
+    expect_ensemble(cluster, THREE_MEMBERS, "last");
+}
+
+static void a_follower_keeps_its_state_until_a_snapshot_loads(void **unused)
+{
+    (void)unused;
+    feeding = FEED_FAILS;
+    expect_pass(refuse_installation);
+    feeding = FEED_IS_LOST;
+    expect_pass(refuse_installation);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refused_record_keeps_the_log_until_a_snapshot_loads),
         cmocka_unit_test(a_start_that_falls_back_keeps_the_older_snapshot),
+        cmocka_unit_test(a_read_error_ends_the_start),
+        cmocka_unit_test(a_start_that_falls_back_must_reach_the_newest_snapshot),
+        cmocka_unit_test(a_read_error_ends_a_recovery),
+        cmocka_unit_test(an_older_release_neither_applies_nor_loads_a_newer_version),
+        cmocka_unit_test(a_follower_keeps_its_state_until_a_snapshot_loads),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
