@@ -1,17 +1,15 @@
 /* Lets each call of a replica's disk fail in turn, while that replica takes a step on which safety rests. The disk
- * returns an I/O error, is full for a while, or loses its power. The invariants of contract.h must hold all along, and
- * the replica must catch up afterwards.
+ * returns an I/O error, is full for a while or for one call, or loses its power. The invariants of contract.h must hold
+ * all along, and the replica must catch up afterwards.
  *
- * `sim_test_disk_faults NAME` runs one test. */
+ * Some scripts play a single failure. scripts.h says how to run one test. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
-
+#include "replica/runtime/ensemble/ensemble.h"
+#include "replica/runtime/leader/leader_query.h"
+#include "replica/runtime/loop/pipeline.h"
 #include "tests/sim/roles.h"
+#include "tests/sim/scripts.h"
 #include "tests/sim/server_internal.h"
 
 enum {
@@ -21,7 +19,7 @@ enum {
     LARGE_BYTES = SEGMENT_BYTES / 3,
 };
 
-enum disk_fault { IO_ERROR, NO_SPACE, POWER_OFF, DISK_FAULTS };
+enum disk_fault { IO_ERROR, NO_SPACE, NO_SPACE_ONCE, POWER_OFF, DISK_FAULTS };
 
 struct step {
     /* Returns the replica that is about to take the step. The znode "kept" is committed. */
@@ -113,6 +111,14 @@ static struct server *prepare_worker_sync(struct cluster *cluster, struct roles 
     return roles.follower;
 }
 
+/* The follower gets more entries at once than the store takes between two syncs. */
+static struct server *prepare_burst(struct cluster *cluster, struct roles roles)
+{
+    for (unsigned i = 0; i < 3 * SEGMENT_BYTES / LARGE_BYTES; i++)
+        write_large(cluster, 0);
+    return roles.follower;
+}
+
 /* --- the runs --- */
 
 static void play(struct cluster *cluster)
@@ -124,7 +130,7 @@ static void play(struct cluster *cluster)
     if (fault == POWER_OFF)
         server_cut_power_at_call(server, failing_call);
     else
-        server_fail_disk(server, failing_call, fault == IO_ERROR ? 1 : UINT64_MAX / 2,
+        server_fail_disk(server, failing_call, fault == NO_SPACE ? UINT64_MAX / 2 : 1,
                          fault == IO_ERROR ? EIO : ENOSPC);
     cluster_pass(cluster, STEP_MS);
     is_beyond_step = server->life != 0 && simdisk_calls(server->disk) < calls + failing_call;
@@ -153,24 +159,102 @@ static void fail_each_call(void **state)
     }
 }
 
-#define CASE(function, entries)                                                                                        \
+#define STEP(function, entries)                                                                                        \
     .name = #function, .test_func = fail_each_call, .initial_state = &(struct step)                                    \
     {                                                                                                                  \
         function, entries                                                                                              \
     }
 
+/* --- single failures --- */
+
+/* Enters a replica that is an ensemble by itself, and has an entry that is not synced. */
+static struct replica *enter_with_entry(struct cluster *cluster, struct process **before)
+{
+    struct server *server = cluster->servers[0];
+    operator_start(cluster, "1", "1", PLAIN);
+    operator_write(cluster, "kept");
+    *before = process_enter(&server->process);
+    assert_int_equal(pipeline_propose_own(server->replica, &(struct request){.kind = OP_NOOP}), ERR_OK);
+    return server->replica;
+}
+
+static void a_failed_store_begins_no_sync(struct cluster *cluster)
+{
+    struct process *before;
+    struct replica *replica = enter_with_entry(cluster, &before);
+    server_fail_disk(cluster->servers[0], 1, 1, EIO);
+    assert_int_equal(store_set_epochs(replica->store, store_epochs(replica->store)), ERR_IO);
+    replica->log_sync.by_worker_ms = UINT64_MAX;
+    pipeline_sync_soon(replica);
+    process_leave(before);
+    expect_that(cluster, replica->failure == ERR_IO, "the replica fails at once");
+}
+
+/* The failed sync has withdrawn entries of which Zab still knows. */
+static void a_truncation_ends_at_a_failed_sync(struct cluster *cluster)
+{
+    struct process *before;
+    struct replica *replica = enter_with_entry(cluster, &before);
+    const uint64_t last = store_last_zxid(replica->store);
+    replica->log_sync.by_worker_ms = UINT64_MAX;
+    server_fail_disk(cluster->servers[0], 1, 1, ENOSPC);
+    pipeline_sync_soon(replica);
+    pipeline_cut(replica, last);
+    process_leave(before);
+    expect_that(cluster, replica->failure == ERR_NO_SPACE, "the replica fails");
+}
+
+/* After a failed truncation, the entries in memory are not those that Zab has committed. */
+static void a_failed_replica_applies_and_asks_nothing(struct cluster *cluster)
+{
+    struct process *before;
+    struct replica *replica = enter_with_entry(cluster, &before);
+    const uint64_t token = replica->leader.queries.last_token;
+    pipeline_sync(replica);
+    ensemble_run(replica);
+    leader_query_sessions(replica, replica->id, &(struct peer_heartbeats){0});
+    replica_give_up(replica, ERR_IO, "the script says so");
+    replica->turn(replica);
+    process_leave(before);
+    expect_that(cluster, pipeline_lags(replica), "the committed entry is not applied");
+    expect_that(cluster, replica->leader.queries.last_token == token, "no question is asked");
+}
+
+static void tick(struct server *server)
+{
+    for (size_t i = 0; i < LOOP_TIMERS; i++)
+        if (server->loop.timers[i].run && server->loop.timers[i].repeat_ms == TICK_MS)
+            server->loop.timers[i].run(server->loop.timers[i].handle);
+}
+
+static void a_tick_ends_with_a_failed_turn(struct cluster *cluster)
+{
+    struct process *before;
+    struct replica *replica = enter_with_entry(cluster, &before);
+    replica->session_table.expiry_ms = 0; /* A scan for expired sessions is due. */
+    server_fail_disk(cluster->servers[0], 1, 1, EIO);
+    tick(cluster->servers[0]);
+    process_leave(before);
+    expect_that(cluster, replica->failure == ERR_IO && replica->session_table.expiry_ms == 0,
+                "the failed replica ends no session");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        {CASE(prepare_installation, SNAPSHOT_ENTRIES)},
-        {CASE(prepare_truncation, UINT32_MAX)},
-        {CASE(prepare_leading, UINT32_MAX)},
-        {CASE(prepare_following, UINT32_MAX)},
-        {CASE(prepare_naming, UINT32_MAX)},
-        {CASE(prepare_snapshot, SNAPSHOT_ENTRIES)},
-        {CASE(prepare_worker_sync, UINT32_MAX)},
+        {STEP(prepare_installation, SNAPSHOT_ENTRIES)},
+        {STEP(prepare_truncation, UINT32_MAX)},
+        {STEP(prepare_leading, UINT32_MAX)},
+        {STEP(prepare_following, UINT32_MAX)},
+        {STEP(prepare_naming, UINT32_MAX)},
+        {STEP(prepare_snapshot, SNAPSHOT_ENTRIES)},
+        {STEP(prepare_worker_sync, UINT32_MAX)},
+        {STEP(prepare_burst, UINT32_MAX)},
+        {CASE(a_failed_store_begins_no_sync, SLOW_NOTHING)},
+        {CASE(a_truncation_ends_at_a_failed_sync, SLOW_NOTHING)},
+        {CASE(a_failed_replica_applies_and_asks_nothing, SLOW_NOTHING)},
+        {CASE(a_tick_ends_with_a_failed_turn, SLOW_NOTHING)},
     };
-    if (argc > 1)
-        cmocka_set_test_filter(argv[1]);
+    scripts_choose(argc, argv);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "replica/runtime/ensemble/ensemble.h"
 #include "replica/runtime/ensemble/start.h"
 #include "replica/runtime/loop/pipeline.h"
 #include "replica/state/internal.h"
@@ -291,6 +292,24 @@ static void an_older_release_neither_applies_nor_loads_a_newer_version(void **un
     expect_pass(meet_newer_version);
 }
 
+static void meet_unknown_version(struct cluster *cluster)
+{
+    struct server *leader = start_ensemble(cluster).leader;
+    struct process *before = process_enter(&leader->process);
+    pipeline_propose_own(leader->replica,
+                         &(struct request){.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION + 1});
+    pipeline_sync(leader->replica);
+    process_leave(before);
+    expect_no_start(leader, ERR_BAD_FORMAT);
+}
+
+/* The state would only refuse that entry, and would apply the later ones by the old rules. */
+static void a_start_skips_no_entry_of_a_future_release(void **unused)
+{
+    (void)unused;
+    expect_pass(meet_unknown_version);
+}
+
 /* --- the leader's snapshot --- */
 
 static enum { FEEDS_ALL, FEED_FAILS, FEED_IS_LOST } feeding; /* A lost feed shows only at the snapshot's end. */
@@ -331,6 +350,35 @@ static void a_follower_keeps_its_state_until_a_snapshot_loads(void **unused)
     expect_pass(refuse_installation);
 }
 
+/* Only a leader can append on a script's word, so the leader gets the snapshot here. */
+static void refuse_first_chunk(struct cluster *cluster)
+{
+    const struct roles roles = start_ensemble(cluster);
+    struct replica *replica = roles.leader->replica;
+    char text[LIMIT_TEXT_BYTES];
+    struct process *before = process_enter(&roles.leader->process);
+    install_expect(replica, roles.follower->id, UINT64_MAX);
+    install_chunk(replica, (struct bytes){0});
+    replica->log_sync.by_worker_ms = UINT64_MAX;
+    pipeline_propose_own(replica, &(struct request){.kind = OP_NOOP});
+    feeding = FEED_FAILS;
+    install_chunk(replica, bytes_of_text("damaged"));
+    feeding = FEEDS_ALL;
+    expect_that(cluster, replica->ensemble.install_failure.health == INSTALL_PAUSED, "the pause begins at once");
+    expect_that(cluster, store_durable_zxid(replica->store) == store_last_zxid(replica->store),
+                "the log has no entry that Zab is told to forget");
+    expect_that(cluster, start_again(replica, text, sizeof text) == ERR_OK && zab_facts(replica->ensemble.zab).full,
+                "a new Zab knows of the pause");
+    process_leave(before);
+    server_crash(roles.leader, PROCESS_KILLED);
+}
+
+static void a_pause_begins_with_a_durable_log(void **unused)
+{
+    (void)unused;
+    expect_pass(refuse_first_chunk);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -340,7 +388,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_start_that_falls_back_must_reach_the_newest_snapshot),
         cmocka_unit_test(a_read_error_ends_a_recovery),
         cmocka_unit_test(an_older_release_neither_applies_nor_loads_a_newer_version),
+        cmocka_unit_test(a_start_skips_no_entry_of_a_future_release),
         cmocka_unit_test(a_follower_keeps_its_state_until_a_snapshot_loads),
+        cmocka_unit_test(a_pause_begins_with_a_durable_log),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

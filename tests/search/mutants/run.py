@@ -68,7 +68,7 @@ def split_test(name, command):
             yield Test(f'{name}#{seed}', [*command[:at], f'{seed}:1', *command[at + 1:]])
     elif name.startswith('sim.test_'):
         text = (ROOT / 'tests/sim' / f'{name[4:]}.c').read_text()
-        for case in re.findall(r'\b(?:cmocka_unit_test\w*|SCRIPT|CASE)\((\w+)', text[text.index('struct CMUnitTest'):]):
+        for case in re.findall(r'\b(?:cmocka_unit_test\w*|SCRIPT|CASE|STEP)\((\w+)', text[text.index('struct CMUnitTest'):]):
             if case != 'every_step_was_taken':  # That case sums up the others.
                 yield Test(f'{name} {case}', [*command, case])
     else:
