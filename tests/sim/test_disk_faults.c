@@ -139,6 +139,8 @@ static void play(struct cluster *cluster)
         if (cluster->servers[i]->life == 0)
             server_start(cluster->servers[i]);
     expect_ensemble(cluster, THREE_MEMBERS, "kept");
+    restart(server, POWER_LOST);
+    expect_that(cluster, server->life != 0, "the replica starts from its disk");
 }
 
 static void fail_each_call(void **state)
