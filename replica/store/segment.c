@@ -73,6 +73,8 @@ static int fill(const struct store *store, uint64_t number, char *text)
     return code;
 }
 
+/* A plan is only an estimate, and the tree can grow until the snapshot begins. So a plan keeps one more segment free.
+ */
 static bool takes_space_of_snapshot(const struct store *store)
 {
     const bool is_writing = store->writing;
@@ -80,7 +82,9 @@ static bool takes_space_of_snapshot(const struct store *store)
     if (bytes == 0)
         return false;
     const uint64_t room = store_room_bytes(store);
-    return (is_writing || room >= bytes) && room < bytes + store_segment_bytes(store);
+    if (is_writing)
+        return room < bytes + store_segment_bytes(store);
+    return room >= bytes && room < bytes + 2 * store_segment_bytes(store);
 }
 
 /* Its content is durable before it has its name, and the name before anything is written to it. */

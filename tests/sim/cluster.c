@@ -340,6 +340,9 @@ static void take_down(struct cluster *cluster)
     cluster->options.trace = false;
     for (unsigned i = 0; i < cluster->mount_count; i++)
         mount_free(cluster->mounts[i]);
+    /* A replica with a full disk sends its status as it ends. The other machines must still exist then. */
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        server_end(cluster->servers[i]);
     for (unsigned i = 0; i < cluster->server_count; i++)
         server_free(cluster->servers[i]);
     while (queue_take(&cluster->queue, &event))

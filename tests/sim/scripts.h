@@ -29,26 +29,16 @@ static void scripts_choose(int argc, char **argv)
         cmocka_set_test_filter(argv[1]);
 }
 
-static const struct script *running_script;
-
-/* A replica with a full disk sends its status as it ends. The other machines must still exist then. */
-static void script_play_and_stop(struct cluster *cluster)
-{
-    running_script->play(cluster);
-    for (unsigned i = 0; i < cluster->server_count; i++)
-        server_crash(cluster->servers[i], PROCESS_KILLED);
-}
-
 static void script_play(void **state)
 {
-    const struct script *script = running_script = *state;
+    const struct script *script = *state;
     for (uint64_t seed = 1; seed <= SCRIPT_SEEDS; seed++) {
         const struct cluster_options options = {.seed = seed,
                                                 .servers = SCRIPT_MACHINES,
                                                 .calm = true,
                                                 .slow = script->scene,
                                                 .trace = scripts_trace,
-                                                .script = script_play_and_stop};
+                                                .script = script->play};
         struct outcome outcome;
         cluster_run(&options, &outcome);
         if (outcome.failed)

@@ -112,6 +112,11 @@ static void end_process(struct server *server)
     process_leave(before);
 }
 
+void server_end(struct server *server)
+{
+    end_process(server);
+}
+
 void server_free(struct server *server)
 {
     end_process(server);

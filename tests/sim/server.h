@@ -22,6 +22,8 @@ struct server_command {
 };
 
 struct server *server_new(struct cluster *cluster, unsigned index); /* not running */
+/* Ends the replica at the end of a run, and counts no crash. */
+void server_end(struct server *server);
 void server_free(struct server *server);
 uint64_t server_life(const struct server *server); /* 0: it is down; else which of its lives this is */
 uint64_t server_stalled_until(const struct server *server);

@@ -121,6 +121,17 @@ static void a_follower_catches_up_with_more_log_than_its_disk_holds(struct clust
     expect_ensemble(cluster, THREE_MEMBERS, "last");
 }
 
+/* A real snapshot can be somewhat larger than its estimate. */
+static void the_log_leaves_more_than_the_estimate(struct cluster *cluster)
+{
+    struct server *server = start_alone(cluster);
+    const uint64_t estimate = disk_room_snapshot_bytes(server->replica);
+    failing_snapshots = UINT32_MAX;
+    simdisk_set_capacity(server->disk, simdisk_used(server->disk) + estimate + KIB + 3 * (uint64_t)SEGMENT_BYTES);
+    write_until_full(server);
+    expect_that(cluster, store_room_bytes(server->replica->store) >= estimate + SEGMENT_BYTES, "a segment is spare");
+}
+
 /* A reserve that no snapshot would use must not keep the replica full. */
 static void the_log_takes_the_space_of_a_snapshot_that_would_free_nothing(struct cluster *cluster)
 {
@@ -146,6 +157,7 @@ int main(int argc, char **argv)
         {CASE(the_log_leaves_space_while_snapshots_fail, SLOW_NOTHING)},
         {CASE(a_full_disk_ends_the_pause_after_a_failed_snapshot, SLOW_NOTHING)},
         {CASE(a_follower_catches_up_with_more_log_than_its_disk_holds, SLOW_NOTHING)},
+        {CASE(the_log_leaves_more_than_the_estimate, SLOW_NOTHING)},
         {CASE(the_log_takes_the_space_of_a_snapshot_that_would_free_nothing, SLOW_NOTHING)},
     };
     scripts_choose(argc, argv);
