@@ -14,6 +14,8 @@ enum {
     AMBUSH_PATIENCE_US = 12000 * MS
 }; /* more than the longest session and the longest request */
 
+enum { SECOND_US = 1000 * MS, LAST_PAUSE_US = 3 * SECOND_US };
+
 /* As many as a majority, of those whose disks hold what they promised; all of them where some may have no vote. A full
  * disk can keep a founder from getting its vote. */
 static unsigned choose(struct cluster *cluster)
@@ -89,6 +91,15 @@ static void run_judge(struct cluster *cluster, struct event *event)
         zk_settled(cluster, event->other * (uint64_t)MS);
 }
 
+/* On a small disk, a burst can make a replica full until its snapshot is written. The judgement looks at one moment,
+ * so no such pause may begin just before it. A replica that is full gets no help, and must recover by itself. */
+static void run_end_pauses(struct cluster *cluster, struct event *event)
+{
+    for (unsigned i = 0; i < cluster->server_count; i++)
+        if (event->tag >> i & 1)
+            server_unlimit_disk_unless_full(cluster->servers[i]);
+}
+
 /* By now everything goes well; what is asked from now on must succeed. */
 static void run_expect(struct cluster *cluster, struct event *event)
 {
@@ -97,6 +108,9 @@ static void run_expect(struct cluster *cluster, struct event *event)
     judge.other = (unsigned)(cluster->now_us / MS);
     judge.life = check_committed(cluster);
     event_add(cluster, judge, left_us - MS);
+    for (uint64_t before_us = LAST_PAUSE_US; before_us > 0 && before_us < left_us; before_us -= SECOND_US)
+        event_add(cluster, (struct event){.run = run_end_pauses, .end = ENDS_MAX, .tag = event->tag},
+                  left_us - before_us);
 }
 
 void liveness_begin(struct cluster *cluster)

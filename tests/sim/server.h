@@ -44,6 +44,7 @@ void server_fill_disk(struct server *server); /* another program takes all free 
 void server_heal_disk(struct server *server);
 /* From now on a small disk is large enough for the tree, but not for its history. */
 void server_enlarge_disk(struct server *server);
+void server_unlimit_disk_unless_full(struct server *server);
 void server_cut_power_at_call(struct server *server, uint64_t calls); /* in the middle of what it then does */
 void server_crash_at_effect(struct server *server, unsigned effects); /* instead of that next send or sync */
 void server_flip_bit(struct server *server);                          /* found at its next start */

@@ -42,6 +42,14 @@ void server_enlarge_disk(struct server *server)
     simdisk_set_capacity(server->disk, server->disk_bytes);
 }
 
+void server_unlimit_disk_unless_full(struct server *server)
+{
+    if (server->disk_bytes == 0 || server->was_full)
+        return;
+    server->disk_bytes = 0;
+    simdisk_set_capacity(server->disk, 0);
+}
+
 /* A planned failure also keeps files from being removed. */
 void space_check(struct server *server, int code)
 {

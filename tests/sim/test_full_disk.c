@@ -151,6 +151,25 @@ static void the_log_takes_the_space_of_a_snapshot_that_would_free_nothing(struct
     expect_space(server, SETTLE_MS);
 }
 
+/* The burst fills several segments in one turn, so no early snapshot can prevent the pause. */
+static void a_leader_that_a_burst_has_filled_serves_again(struct cluster *cluster)
+{
+    allow_long_logs(cluster);
+    const struct roles roles = start_ensemble(cluster);
+    fill_tree(cluster);
+    simdisk_set_capacity(roles.leader->disk, DISK_BYTES);
+    const struct request request = write_of("a");
+    int code = ERR_OK;
+    struct process *before = process_enter(&roles.leader->process);
+    for (unsigned i = 0; i < WRITES && code == ERR_OK; i++)
+        code = pipeline_propose_own(roles.leader->replica, &request);
+    process_leave(before);
+    expect_that(cluster, code == ERR_NO_SPACE, "the burst fills the disk");
+    expect_space(roles.leader, SETTLE_MS);
+    operator_write(cluster, "last");
+    expect_ensemble(cluster, THREE_MEMBERS, "last");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -159,6 +178,7 @@ int main(int argc, char **argv)
         {CASE(a_follower_catches_up_with_more_log_than_its_disk_holds, SLOW_NOTHING)},
         {CASE(the_log_leaves_more_than_the_estimate, SLOW_NOTHING)},
         {CASE(the_log_takes_the_space_of_a_snapshot_that_would_free_nothing, SLOW_NOTHING)},
+        {CASE(a_leader_that_a_burst_has_filled_serves_again, SLOW_NOTHING)},
     };
     scripts_choose(argc, argv);
     return cmocka_run_group_tests(tests, NULL, NULL);
