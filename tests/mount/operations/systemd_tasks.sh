@@ -81,10 +81,9 @@ has_expired() { on "$1" grep -qx 'state expired' /mnt/pact/.pact/session; }
 is_registered() { on 4 test -s "/mnt/pact/backends/$1"; }
 
 # The packages are only downloaded, because the hosts of other tests share the image, and would run the services.
-download_packages() { in_image apt-get install -y --download-only --no-install-recommends nginx haproxy redis-server dnsmasq curl; }
 
 prepare_hosts
-(flock 9 && { download_packages || { in_image apt-get update && download_packages; }; }) 9</var/tmp >"$WORK/said" 2>&1 ||
+with_image_lock apt_in_image install --download-only nginx haproxy redis-server dnsmasq curl ||
     skip "the packages of the hosts cannot be downloaded: $(tail -n 1 "$WORK/said")"
 printf '127.0.0.1 localhost\n10.0.0.9 primary.db.example.org\n' >"$WORK/hosts"
 for h in 1 2 3 4; do

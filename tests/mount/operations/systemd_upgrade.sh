@@ -27,8 +27,7 @@ check_step() {
 }
 
 prepare_hosts
-in_image apt-get satisfy -y --no-install-recommends "$(dpkg-deb --field "$old" Depends)" >"$WORK/said" 2>&1 ||
-    fail "the libraries of the earlier package are not installed"
+add_libraries_of "$old"
 new_host 1
 cp "$old" "$(disk 1)/root/old.deb"
 boot 1
