@@ -31,9 +31,10 @@ target_link_libraries(judge PRIVATE pact_sim)
 # admits one host. test_cases scripts the faults that seeds once found, test_runtime snapshots and full disks,
 # test_actions what the runtime and Zab tell each other, test_disk_faults a fault at each call of the disk,
 # test_full_disk the space for the next snapshot, test_questions syncs and leases, test_takeover a new leader that
-# lags, and test_unloadable a snapshot that no replica loads.
+# lags, test_refusals what a replica must not log or do, test_undecided a state that is not committed yet, and
+# test_unloadable a snapshot that no replica loads.
 foreach(name test_history test_sim test_members test_hosts test_tokens test_cases test_runtime test_actions test_disk_faults
-             test_full_disk test_questions test_takeover test_unloadable)
+             test_full_disk test_questions test_refusals test_takeover test_undecided test_unloadable)
   add_executable(sim_${name} ${name}.c)
   target_link_libraries(sim_${name} PRIVATE pact_sim PkgConfig::CMOCKA)
   add_test(NAME sim.${name} COMMAND sim_${name})
@@ -41,11 +42,9 @@ foreach(name test_history test_sim test_members test_hosts test_tokens test_case
 endforeach()
 # test_hosts writes each pactd.conf with pactctl's own code.
 target_link_libraries(sim_test_hosts PRIVATE pact_setup)
-sim_wrap(sim_test_hosts PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_hosts.c)
-sim_wrap(sim_test_actions PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_actions.c)
-sim_wrap(sim_test_full_disk PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_full_disk.c)
-sim_wrap(sim_test_runtime PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_runtime.c)
-sim_wrap(sim_test_unloadable PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/test_unloadable.c)
+foreach(name test_actions test_full_disk test_hosts test_refusals test_runtime test_undecided test_unloadable)
+  sim_wrap(sim_${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/${name}.c)
+endforeach()
 
 function(sim_test name)
   add_test(NAME sim.${name} COMMAND sim ${ARGN})

@@ -22,11 +22,12 @@ ROOT = HERE.parents[2]
 # The tests run in this order. A mutant with a reason gets only the quick stages.
 QUICK_STAGES = [r'scenario\.', r'unit\.test_zab_']
 SLOW_STAGES = [r'unit\.test_(session_table|recent_cut)$', r'search\..* default$',
-               r'sim\.test_(actions|questions|runtime|unloadable|members|takeover|full_disk) ', r'sim\.ambushes#', r'sim\.test_(cases|disk_faults) ',
+               r'sim\.test_(actions|refusals|undecided|questions|runtime|unloadable|members|takeover|full_disk) ',
+               r'sim\.ambushes#', r'sim\.test_(cases|disk_faults) ',
                r'sim\.(combined|stalled_and_full|stalls|desertion|seeds)#', r'search\..* long$']
 TARGETS = ['run_scenarios', 'zab_search', 'sim', 'sim_test_actions', 'sim_test_runtime', 'sim_test_cases',
            'sim_test_members', 'sim_test_unloadable', 'sim_test_disk_faults', 'sim_test_questions', 'sim_test_takeover',
-           'sim_test_full_disk', 'test_session_table', 'test_recent_cut']
+           'sim_test_full_disk', 'sim_test_refusals', 'sim_test_undecided', 'test_session_table', 'test_recent_cut']
 
 
 def read_scope():
