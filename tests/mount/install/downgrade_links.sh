@@ -33,7 +33,7 @@ rm $own && echo own >$own
 check "the archive is installed again" inside /1.5.0/install --prefix /downgraded
 check "the other links stay beside an administrator's hook" has_links 3
 check "1.4.0 is installed" inside /1.4.0/install --prefix /downgraded
-check "the manual's command runs" inside sh -ec "$(example upgrade.md /etc/needrestart)"
+check "the manual's command runs" inside sh -ec "$(example reference/earlier-upgrades.md /etc/needrestart)"
 check "no link is left" has_links 0
 check "the administrator's hook stays" grep -x own $own
 

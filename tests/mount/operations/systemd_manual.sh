@@ -57,7 +57,7 @@ for h in 1 2 3 4; do
     check "all voters lead or follow" eventually all_vote
 done
 for h in 1 2 4; do follow $h upgrade.md 'pactfs --reload'; done
-follow 3 upgrade.md 'restart pactfs@'
+follow 3 reference/earlier-upgrades.md 'restart pactfs@'
 for h in 1 2 3; do check "the pin has let replica $h go back" status_has $h "version $(release_of "$RELEASED"),"; done
 check "all mounts run the last release" all_mounts_run "$(release_of "$RELEASED")"
 writer_goes_on "after the rollback"
