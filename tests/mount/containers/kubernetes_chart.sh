@@ -191,11 +191,14 @@ runs_programs_of() { # TAG
     done
 }
 
+has_newest_state_version() { pactctl --json status | jq -e '.state_version == .members[0].state_version_max'; }
+
 upgrade_programs() {
-    local began longest leader
+    local began longest leader pin
     leader=$(leading_worker)
+    pin="--set replica.options.state-version=$(pactctl --json status | jq .state_version)"
     fill_nodes
-    check "the chart and the image are upgraded on full nodes" page image.tag=next
+    check "the chart and the image are upgraded on full nodes" on control bash -ec "$(example kubernetes.md image.tag=next) $pin"
     nobody_notices "the upgrade"
     check "only the ballast has made room" test "$(evicted)" == ballast
     empty_nodes
@@ -207,6 +210,7 @@ upgrade_programs() {
     fill_nodes
     check "the upgrade is repeated with the values of 1.5.0" upgrade --set image.tag=next --wait
     nobody_notices "the second upgrade"
+    check "without the pin, the state version rises" await has_newest_state_version
     check "replicas and mounts restart together" upgrade --set 'replica.podAnnotations.round=two,mount.podAnnotations.round=two' --wait
     nobody_notices "the third upgrade"
     check "again only the ballast has made room" test "$(evicted)" == ballast
