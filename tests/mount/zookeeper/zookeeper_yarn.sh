@@ -6,8 +6,9 @@
 # shellcheck source=tests/mount/support/maven_systems.common
 . "$(dirname "$0")/../support/maven_systems.common"
 
+# Hadoop does not always log that its session is connected, so the wait is for the port of the administration.
 start_manager() {
-    start_server "manager-$1" 'Session connected' java @yarn/options -Dn="$1" \
+    start_server "manager-$1" 'listener on 8033: starting' java @yarn/options -Dn="$1" \
         org.apache.hadoop.yarn.server.resourcemanager.ResourceManager
 }
 
