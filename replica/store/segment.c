@@ -10,6 +10,7 @@
 #include "proto/base/memory.h"
 
 enum { SEGMENT_NUMBER, SEGMENT_SECTORS };
+enum { MARGINS_PER_SEGMENT = 4 };
 
 /* --- in memory --- */
 
@@ -73,27 +74,27 @@ static int fill(const struct store *store, uint64_t number, char *text)
     return code;
 }
 
-/* A plan is only an estimate, and the tree can grow until the snapshot begins. So a plan keeps one more segment free.
- */
-static bool takes_space_of_snapshot(const struct store *store)
+/* A plan is only an estimate, and the tree can grow until the snapshot begins. So a plan keeps a margin. */
+static bool takes_space_of_snapshot(const struct store *store, uint64_t planned_bytes)
 {
     const bool is_writing = store->writing;
-    const uint64_t bytes = is_writing ? store->reserved_bytes : store->planned_bytes;
+    const uint64_t bytes = is_writing ? store->reserved_bytes : planned_bytes;
     if (bytes == 0)
         return false;
-    const uint64_t room = store_room_bytes(store);
+    const uint64_t room = store_room_bytes(store), segment_bytes = store_segment_bytes(store);
     if (is_writing)
-        return room < bytes + store_segment_bytes(store);
-    return room >= bytes && room < bytes + 2 * store_segment_bytes(store);
+        return room < bytes + segment_bytes;
+    return room >= bytes && room < bytes + segment_bytes + segment_bytes / MARGINS_PER_SEGMENT;
 }
 
 /* Its content is durable before it has its name, and the name before anything is written to it. */
-static int segment_create(const struct store *store, uint64_t number, struct segment *segment, char *text)
+static int segment_create(const struct store *store, uint64_t number, uint64_t planned_bytes, struct segment *segment,
+                          char *text)
 {
     const struct disk *disk = &store->disk;
     char name[NAME_BYTES];
     segment_name(number, name);
-    if (takes_space_of_snapshot(store))
+    if (takes_space_of_snapshot(store, planned_bytes))
         return error_say(ERR_NO_SPACE, text, TEXT_BYTES, "%s: the free space is needed for a snapshot", name);
     int rc = disk->unlink(disk->self, SEGMENT_TMP);
     if (rc != 0 && rc != -ENOENT)
@@ -192,6 +193,9 @@ static int try_add_next(struct store *store)
 {
     struct preparer *preparer = &store->preparer;
     uint64_t number = store->segment_count > 0 ? store->segments[store->segment_count - 1].number + 1 : 1;
+    /* Writes do not wait for a snapshot that would free no segment. */
+    const bool is_useful = store->segment_count > 0 && store_snapshot_frees_log(store, UINT64_MAX);
+    const uint64_t planned_bytes = is_useful ? store->planned_bytes : 0;
     struct segment next;
     int code = ERR_OK;
     if (preparer->running)
@@ -203,7 +207,7 @@ static int try_add_next(struct store *store)
     if (preparer->have)
         next = preparer->spare;
     else
-        code = store_final(store, segment_create(store, number, &next, store->text));
+        code = store_final(store, segment_create(store, number, planned_bytes, &next, store->text));
     preparer->have = preparer->wanted = false;
     if (preparer->running)
         pthread_mutex_unlock(&preparer->lock);
@@ -237,7 +241,8 @@ static void *preparer_run(void *arg)
         preparer->wanted = false;
         preparer->making = true;
         pthread_mutex_unlock(&preparer->lock);
-        const bool made = segment_create(store, preparer->number, &preparer->spare, text) == ERR_OK;
+        const bool made =
+            segment_create(store, preparer->number, store->planned_bytes, &preparer->spare, text) == ERR_OK;
         pthread_mutex_lock(&preparer->lock);
         preparer->have = made;
         preparer->making = false;

@@ -171,8 +171,8 @@ bool store_make_room(struct store *store, uint64_t bytes);
 bool store_snapshot_frees_log(const struct store *store, uint64_t zxid);
 /* Keeps new segments of the log from taking the space for so many bytes of this snapshot, until the writer ends. */
 void snapshot_writer_reserve(struct snapshot_writer *writer, uint64_t bytes);
-/* Does the same for the next snapshot while no writer is at work, unless that snapshot no longer fits anyway. A
- * truncation cannot wait for space, and so ends the plan. */
+/* Does the same for the next snapshot while no writer is at work, unless that snapshot no longer fits anyway, or
+ * would free no segment. A truncation cannot wait for space, and so ends the plan. */
 void store_plan_snapshot(struct store *store, uint64_t bytes);
 
 /* How often lack of space or damage has shortened the history since store_open began. */

@@ -129,10 +129,10 @@ static void the_log_leaves_more_than_the_estimate(struct cluster *cluster)
     failing_snapshots = UINT32_MAX;
     simdisk_set_capacity(server->disk, simdisk_used(server->disk) + estimate + KIB + 3 * (uint64_t)SEGMENT_BYTES);
     write_until_full(server);
-    expect_that(cluster, store_room_bytes(server->replica->store) >= estimate + SEGMENT_BYTES, "a segment is spare");
+    expect_that(cluster, store_room_bytes(server->replica->store) >= estimate + CONTENT_BYTES, "a margin is left");
 }
 
-/* A reserve that no snapshot would use must not keep the replica full. */
+/* A reserve that no snapshot would use must not make the replica full. */
 static void the_log_takes_the_space_of_a_snapshot_that_would_free_nothing(struct cluster *cluster)
 {
     struct server *server = start_alone(cluster);
@@ -147,8 +147,10 @@ static void the_log_takes_the_space_of_a_snapshot_that_would_free_nothing(struct
     process_leave(before);
     expect_that(cluster, !store_snapshot_frees_log(store, store_last_zxid(store)), "a snapshot would free nothing");
     simdisk_set_capacity(server->disk, simdisk_used(server->disk) + snapshot_bytes + KIB);
-    write_until_full(server);
-    expect_space(server, SETTLE_MS);
+    const uint64_t next = store_segment_number(store) + 1;
+    while (store_segment_number(store) < next && !server->replica->full && !cluster->outcome->failed)
+        fill_file(cluster, "a");
+    expect_space(server, 0);
 }
 
 /* The burst fills several segments in one turn, so no early snapshot can prevent the pause. */

@@ -62,6 +62,7 @@ static void abandon_snapshot(struct replica *replica, int code)
     end(checkpoint);
     if (code == ERR_NO_SPACE && store_drop_history(replica->store))
         return;
+    checkpoint->has_lacked_space = code == ERR_NO_SPACE;
     if (code != ERR_INVALID)
         report(REPORT_ERROR, "writing a snapshot failed: %s; retrying in %d s",
                cause && *cause ? cause : error_text(code), RETRY_MS / 1000);
@@ -98,6 +99,7 @@ static void finish(struct replica *replica)
            clock_ms() - checkpoint->begun_ms);
     checkpoint->written_bytes = checkpoint->read_bytes;
     checkpoint->is_unloadable = false;
+    checkpoint->has_lacked_space = false;
     end(checkpoint);
     disk_room_make(replica);
     replica->retry_ms = 0; /* If the disk was full, it may have space now. */

@@ -36,9 +36,11 @@ static void report_loss(struct replica *replica)
     replica_notify_zab(replica, &(struct zab_event){.kind = ZAB_PURGED, .zxid = base});
 }
 
-/* A full replica learns of no further commit. If a snapshot would free none of its log, only more log can help. */
 static bool awaits_snapshot(const struct replica *replica)
 {
+    if (replica->history.checkpoint.has_lacked_space)
+        return false; /* The estimate may be too small, and only the log lets an operator delete files. */
+    /* A full replica learns of no further commit. If a snapshot would free none of its log, only more log can help. */
     return !replica->full || pipeline_lags(replica) ||
            (replica_is_committed(replica) && store_snapshot_frees_log(replica->store, state_zxid(replica->state)));
 }

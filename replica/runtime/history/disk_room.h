@@ -2,7 +2,7 @@
  * disk_room.h - keeps enough space free for the next snapshot. Only a snapshot lets the log shrink, so a replica whose
  * log has taken that space stays full until an operator helps. The history gives way first. If that is not enough, the
  * next snapshot is due early (checkpoint.c). At last the log stops short of that space, and the replica is full until
- * the snapshot is written. The space is that for the present tree and one segment, because the tree may still grow.
+ * the snapshot is written. The log does not stop if that snapshot would free nothing, or if the last one did not fit.
  */
 #ifndef PACT_DISK_ROOM_H
 #define PACT_DISK_ROOM_H

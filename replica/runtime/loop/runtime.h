@@ -251,6 +251,7 @@ struct checkpoint {
     enum slice_state slice_state;
     bool none_at_end;
     bool is_unloadable;     /* The loader has refused a snapshot, and no later one has passed. */
+    bool has_lacked_space;  /* The last snapshot that has ended did not fit, even without the history. */
     uint64_t every_entries; /* the number of entries between two snapshots; 0: see snapshot_due.h */
     uint64_t read_bytes;    /* of the snapshot in progress, so far */
     uint64_t written_bytes; /* the size of the last snapshot that this process has finished */
