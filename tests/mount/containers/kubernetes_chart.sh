@@ -43,9 +43,11 @@ client_state() {
     tree_on node1 ls clients
 }
 
+last_words() { web logs -l pactfs-zookeeper-client --all-containers --previous --ignore-errors --prefix --tail 3; }
+
 is_undisturbed() {
     await all_see_beyond $(($(lowest_seen) + 5)) && client_state | diff "$WORK/client-state" - && return
-    web logs -l pactfs-zookeeper-client --all-containers --previous --ignore-errors --prefix --tail 3
+    last_words
     client_state >"$WORK/client-state"
     false
 }
@@ -358,6 +360,11 @@ lose_one_volume() { lose_volume && nobody_notices "the lost volume"; }
 
 has_other_leader() { local now && now=$(tree_on "$1" cat teams/web/leader) && [[ $now && $now != "$2" ]]; } # NODE POD
 
+no_restart_beside() { # NODE
+    last_words
+    [[ $(web get pods -l app.kubernetes.io/name=client --field-selector "spec.nodeName!=$1" -o 'jsonpath={..restartCount}') == '0 0 0 0' ]]
+}
+
 lose_one_node() {
     local leader victim witness=node1 written
     web delete pod tls >/dev/null
@@ -373,8 +380,7 @@ lose_one_node() {
     check "the node's replica returns" await has_members 3 1
     check "the node's client writes to the tree again" await tree_on "$witness" test -e "teams/web/load/$victim $((written + 50))"
     settles
-    check "the other nodes' clients have noticed nothing" test '0 0 0 0' == \
-        "$(web get pods -l app.kubernetes.io/name=client --field-selector "spec.nodeName!=$victim" -o 'jsonpath={..restartCount}')"
+    check "the other nodes' clients have noticed nothing" no_restart_beside "$victim"
 }
 
 lose_one_mount() {

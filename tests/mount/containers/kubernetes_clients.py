@@ -2,6 +2,7 @@
 import fcntl
 import itertools
 import os
+import random
 import subprocess
 import sys
 import threading
@@ -52,7 +53,9 @@ def zookeeper(hosts, certificates=None):
     if certificates:
         tls = dict(use_ssl=True, ca=f'{certificates}/ca.crt', certfile=f'{certificates}/tls.crt', keyfile=f'{certificates}/tls.key')
     retry = KazooRetry(max_tries=-1, max_delay=1)
-    client = KazooClient(hosts, timeout=20, connection_retry=retry, command_retry=retry, **tls)
+    # Kazoo shuffles the hosts anew for each round. It may then try a lost host twice in a row, which takes the whole timeout.
+    hosts = random.sample(hosts.split(','), hosts.count(',') + 1)
+    client = KazooClient(hosts, randomize_hosts=False, timeout=20, connection_retry=retry, command_retry=retry, **tls)
     client.start(timeout=120)
     client.add_listener(lambda state: state == KazooState.LOST and give_up('the session has expired'))
     path = client.create('/clients/', ephemeral=True, sequence=True, makepath=True)
