@@ -172,6 +172,18 @@ static void a_leader_that_a_burst_has_filled_serves_again(struct cluster *cluste
     expect_ensemble(cluster, THREE_MEMBERS, "last");
 }
 
+static void the_estimate_covers_a_small_snapshot(struct cluster *cluster)
+{
+    const struct server *leader = start_ensemble(cluster).leader;
+    static uint8_t slice[64 * KIB];
+    uint64_t bytes = 0;
+    struct snapshot_cursor *cursor = snapshot_begin(leader->replica->state);
+    for (size_t len; (len = snapshot_read(cursor, slice, sizeof slice)) > 0;)
+        bytes += len;
+    snapshot_end(cursor);
+    expect_that(cluster, bytes <= disk_room_snapshot_bytes(leader->replica), "the estimate is not too small");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +193,7 @@ int main(int argc, char **argv)
         {CASE(the_log_leaves_more_than_the_estimate, SLOW_NOTHING)},
         {CASE(the_log_takes_the_space_of_a_snapshot_that_would_free_nothing, SLOW_NOTHING)},
         {CASE(a_leader_that_a_burst_has_filled_serves_again, SLOW_NOTHING)},
+        {CASE(the_estimate_covers_a_small_snapshot, SLOW_NOTHING)},
     };
     scripts_choose(argc, argv);
     return cmocka_run_group_tests(tests, NULL, NULL);

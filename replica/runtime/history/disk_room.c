@@ -7,13 +7,14 @@
 
 enum {
     BYTES_PER_NODE = 150,
+    BASE_BYTES = 8 * KIB, /* Every snapshot also has the members, the keys and some sessions. */
     /* One segment is being made ahead, one is taken before the next look, and the tree may grow by as much. */
     SPARE_SEGMENTS = 3,
 };
 
 uint64_t disk_room_snapshot_bytes(const struct replica *replica)
 {
-    return state_bytes(replica->state) + BYTES_PER_NODE * state_nodes(replica->state);
+    return BASE_BYTES + state_bytes(replica->state) + BYTES_PER_NODE * state_nodes(replica->state);
 }
 
 void disk_room_make(struct replica *replica)
