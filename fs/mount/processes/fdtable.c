@@ -108,7 +108,7 @@ void fdtable_close(struct fdtable *table)
 static size_t count_descriptors(const struct fdtable *table)
 {
     const int files = (table->pidfd >= 0) + (table->directory >= 0) + (table->links >= 0) + (table->statm >= 0);
-    return (size_t)files + number_min(table->opened, LIMIT_KEPT_INFOS);
+    return (size_t)files + (size_t)number_min(table->opened, LIMIT_KEPT_INFOS);
 }
 
 /* The caller holds the lock. */

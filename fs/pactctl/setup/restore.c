@@ -51,7 +51,7 @@ static void take_answer(struct restore_command *restore, const char *server, con
         memcpy(restore->running, status->cluster, CLUSTER_ID_BYTES);
     if (names_cluster(restore->running) && status->zxid > restore->witness_zxid &&
         memcmp(restore->running, status->cluster, CLUSTER_ID_BYTES) == 0) {
-        snprintf(restore->witness, sizeof restore->witness, "%s", server);
+        snprintf(restore->witness, sizeof restore->witness, "%.*s", (int)sizeof restore->witness - 1, server);
         restore->witness_zxid = status->zxid;
     }
 }

@@ -127,7 +127,7 @@ void quorums_check_way_back(struct switch_run *run, const struct stored *stored)
     if (cfg->has_custom_quorums)
         findings_add_named(&run->findings, DOUBT, "custom-quorums",
                            "%s has groups or an oracle, so ZooKeeper could begin while pactd serves", cfg->path);
-    else if (!majorities_meet(cfg->voter_count, voters, number_min(cfg->voter_count, voters)))
+    else if (!majorities_meet(cfg->voter_count, voters, (size_t)number_min(cfg->voter_count, voters)))
         findings_add(
             &run->findings, REFUSAL,
             "%s has %zu voters and pactd has %zu, so both systems could serve at once; give both the same voters",

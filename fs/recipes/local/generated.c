@@ -157,7 +157,7 @@ static int overwrite_content(int fd, struct file_data *content)
     struct stat old;
     if (fstat(fd, &old) != 0)
         return errno;
-    const size_t padded = number_max(content->len, (size_t)old.st_size);
+    const size_t padded = (size_t)number_max(content->len, (size_t)old.st_size);
     content->at = mem_grow(content->at, padded + 1);
     memset(content->at + content->len, '\n', padded - content->len);
     const int error = write_fully(fd, (struct bytes){content->at, padded});

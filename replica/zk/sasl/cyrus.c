@@ -72,7 +72,8 @@ static int keep_gssapi_error(void *context, int level, const char *message)
     struct exchange *exchange = context;
     (void)level;
     if (!*exchange->gssapi_error && bytes_begin_with(bytes_of_text(message), "GSSAPI Error: "))
-        snprintf(exchange->gssapi_error, sizeof exchange->gssapi_error, "%s", message);
+        snprintf(exchange->gssapi_error, sizeof exchange->gssapi_error, "%.*s", (int)sizeof exchange->gssapi_error - 1,
+                 message);
     return SASL_OK;
 }
 
