@@ -270,6 +270,8 @@ static bool disturbed_by(struct zab *zab, struct peer *peer, const struct zab_me
 static void receive_looking(struct zab *zab, struct peer *peer, const struct zab_message *message)
 {
     bool news = !peer->voted;
+    if (peer->stage == ASKING)
+        peer->stage = AWAY; /* The peer no longer follows, so its FOLLOWER_INFO must not begin an epoch. */
     if (message->round < zab->round) {
         election_tell(zab, peer); /* it is behind: it joins this round */
         return;

@@ -41,6 +41,21 @@ static void answers_without_a_promise_do_not_prolong_the_discovery(void **unused
     assert_int_equal(zab_role(core), ZAB_LOOKING);
 }
 
+/* A leader that counted the old request would give up at the repeated vote. The follower's new request would then come
+ * too late again, and so on for ever. */
+static void a_peer_that_votes_again_asks_for_no_epoch(void **unused)
+{
+    (void)unused;
+    start(usual_options());
+    receive(FOLLOWER, INFO);
+    receive(FOLLOWER, vote(SELF));
+    wait_for_votes();
+    assert_int_equal(zab_role(core), ZAB_LEADING);
+    receive(FOLLOWER, vote(SELF));
+    assert_int_equal(zab_role(core), ZAB_LEADING);
+    synchronise(FOLLOWER);
+}
+
 static void epochs_do_not_wrap_around(void **unused)
 {
     struct zab_options options = usual_options();
@@ -230,6 +245,7 @@ int main(void)
         cmocka_unit_test(only_voters_choose_and_promise_an_epoch),
         cmocka_unit_test(a_promise_must_answer_the_invitation),
         cmocka_unit_test(answers_without_a_promise_do_not_prolong_the_discovery),
+        cmocka_unit_test(a_peer_that_votes_again_asks_for_no_epoch),
         cmocka_unit_test(epochs_do_not_wrap_around),
         cmocka_unit_test(a_follower_that_begins_anew_ends_its_feed),
         cmocka_unit_test(a_term_begins_only_with_its_whole_history_on_a_quorum),
