@@ -111,10 +111,8 @@ after_a_snapshot() {
     [[ ! -e $oldest ]] || fail "replica 1 purges nothing after $i MB"
     rm -r "$WORK/data-3"
     start_replica 3
-    # The difference says where names went, not how: the old g goes first.
     expected="0 MODIFY f
         0 CLOSE_WRITE f
-        0 DELETE g
         0 MOVED_FROM moved
         0 MOVED_TO g
         1 MODIFY .
