@@ -78,6 +78,16 @@ void leases_check_deadlines(struct server *server)
     }
 }
 
+/* PrimaryIntegrity shows that what such a leader proposes is never delivered, so no client gets an answer. */
+static bool is_deposed(const struct server *server)
+{
+    const struct check *check = server->cluster->check;
+    for (size_t i = 0; i < check->term_count; i++)
+        if (check->terms[i].epoch > zab_epoch(server->replica->ensemble.zab))
+            return true;
+    return false;
+}
+
 /* A client that takes its session over trusts that session from its request on. A session whose close is applied gets
  * a second close when its znodes are deleted. */
 void leases_check_proposal(struct server *server, const struct item *item)
@@ -86,7 +96,7 @@ void leases_check_proposal(struct server *server, const struct item *item)
     struct entry entry;
     const uint64_t session = item->expired_session;
     item_decode(server->cluster, item, &entry);
-    if (entry.request.kind == OP_TAKE_SESSION)
+    if (entry.request.kind == OP_TAKE_SESSION && !is_deposed(server))
         leases_grant(server, entry.request.take_session.session, server->cluster->now_us);
     if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing)
         require(server, process_now_us(server) >= owed_until_us(server, session), "Lease",
