@@ -58,6 +58,13 @@ static uint64_t key_value(const struct mount *mount, unsigned key)
     return value;
 }
 
+/* A mount may have a large file without its content. A real open would fetch that content, which these calls do not. */
+static bool lacks_content(const struct mount *mount, unsigned key)
+{
+    const struct node *node = key_node(mount, key);
+    return node && data_is_absent(node_data(node));
+}
+
 /* --- answers --- */
 
 static void touch_later(struct mount *mount, const char *name, uint64_t ttl_ms);
@@ -107,6 +114,8 @@ static void read_back(void *arg, const struct result *result)
         mount->failed_sync_us = op->called_us;
     trace(mount->cluster, "mount %u: #%llu reads k%u: %s, %llu", mount->index, (unsigned long long)op->uid, op->key,
           error_name(result->code), (unsigned long long)op->value);
+    if (result->code == ERR_OK && lacks_content(mount, op->key))
+        op->key = KEYS; /* The sync is checked, but no register's history gets a value. */
     check_returned(mount->cluster, op, result->code == ERR_OK, result);
 }
 
@@ -210,7 +219,8 @@ static void put_or_swap(struct mount *mount, bool swap)
     struct node_stat stat;
     char name[3];
     key_name(key, name);
-    struct op op = {.type = swap && node ? DO_SWAP : DO_PUT, .key = key, .value = check_next_uid(mount->cluster)};
+    const bool can_swap = node && !lacks_content(mount, key);
+    struct op op = {.type = swap && can_swap ? DO_SWAP : DO_PUT, .key = key, .value = check_next_uid(mount->cluster)};
     const uint64_t content[PURGING_WORDS] = {op.value};
     const struct bytes data = {content, register_words(mount->cluster) * sizeof op.value};
     const struct edit edits[] = {{.kind = EDIT_TRUNCATE}, {.kind = EDIT_PUT, .data = data}};
