@@ -3,8 +3,11 @@
  *
  *   versions read FILE STOP   reads until STOP exists: every byte of a version is the same number; exit 1 on a mix, a
  *                             short or an empty file. Prints how many readings, and of how many versions
+ *                             With REMOTE_RENAMES, an open is repeated after ESTALE, as errors.md says for a large
+ *                             file that another host has replaced twice.
  *   versions write FILE ROUNDS HOW   replaces it so many times: HOW is `truncate` (open O_TRUNC, write, close),
  *                             `over` (write over it), or `rename` (write beside, rename over) */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,9 +28,12 @@ static int read_once(const char *path, int *number)
 {
     size_t len = 0;
     ssize_t part = 1;
-    int fd = open(path, O_RDONLY);
+    int fd;
+    do
+        fd = open(path, O_RDONLY);
+    while (fd < 0 && errno == ESTALE && getenv("REMOTE_RENAMES") != NULL);
     if (fd < 0)
-        return fault("open", 0);
+        return fault("open, errno", errno);
     while (part > 0 && len < sizeof seen - READ) {
         part = read(fd, seen + len, READ);
         len += part > 0 ? (size_t)part : 0;
@@ -65,7 +71,7 @@ static int write_once(const char *path, const char *how)
     const char *name = rename_it ? beside : path;
     int fd = open(name, O_WRONLY | O_CREAT | (strcmp(how, "over") ? O_TRUNC : 0), 0644);
     if (fd < 0)
-        return fault("open", 0);
+        return fault("open, errno", errno);
     for (size_t done = 0; done < SIZE; done += SIZE / 9)
         if (write(fd, content + done, SIZE / 9) != SIZE / 9)
             return fault("write", (long)done);

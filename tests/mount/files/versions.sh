@@ -18,7 +18,9 @@ for how in truncate over rename; do
     sync "$WORK/b"
     "$versions" read "$WORK/a/file" "$WORK/stop" >"$WORK/here" 2>&1 &
     here=$!
-    "$versions" read "$WORK/b/file" "$WORK/stop" >"$WORK/there" 2>&1 &
+    renames=()
+    [[ $how != rename ]] || renames=(REMOTE_RENAMES=1)
+    env "${renames[@]}" "$versions" read "$WORK/b/file" "$WORK/stop" >"$WORK/there" 2>&1 &
     there=$!
     count=$rounds
     [[ $how == truncate ]] || count=$((rounds / 5))
