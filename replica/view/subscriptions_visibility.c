@@ -445,6 +445,18 @@ static bool is_granted(const struct subscriber *subscriber, const struct state *
     return granted;
 }
 
+/* Returns whether the new way to a grant, from `directory` upwards, passes through a new name in a directory that the
+ * subscriber may not list. The mount takes such a directory for complete, and would never ask for the name. */
+static bool opens_a_passage(const struct look *look, const struct node *directory)
+{
+    const struct node *above;
+    for (; (above = node_parent(look->state, directory)); directory = above)
+        if (subscriber_may_not_read(look->subscriber, look->state, above) &&
+            !was_on_way(look, node_own_id(directory), true))
+            return true;
+    return false;
+}
+
 bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct state *state,
                             const struct moments *moments, const struct touched *touched)
 {
@@ -459,7 +471,9 @@ bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct st
     const unsigned had = principal_directory_rights(state, principal, touched->id, moments->find, moments->before);
     const unsigned has = rights_now(subscriber, state, touched->id);
     const bool on_way = subscriber_is_on_way(subscriber, state, directory);
-    if (on_way && touched->from != touched->to && (from & to & DIRECTORY_LIST) == 0)
+    const struct look look = {.subscriber = subscriber, .state = state, .moments = moments};
+    if (on_way && touched->from != touched->to &&
+        ((from & to & DIRECTORY_LIST) == 0 || opens_a_passage(&look, directory)))
         return true;
     struct node_stat stat;
     node_stat(directory, &stat);

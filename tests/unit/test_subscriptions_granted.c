@@ -377,6 +377,50 @@ static void test_a_linked_file_moves_into_an_unlisted_directory(void **unused)
     free_run(&run);
 }
 
+/* The key may search its first grant, but may not list it. Its second grant moves between directories that it may list.
+ */
+static void move_grant_below_unlisted(const char *to, bool is_new_way)
+{
+    struct run run = new_run();
+    const uint64_t top = make_with(&run, "top", KIND_DIRECTORY, 0711);
+    make(&run, "top/old", KIND_DIRECTORY);
+    make(&run, "top/old/in", KIND_DIRECTORY);
+    make(&run, "top/new", KIND_DIRECTORY);
+    make(&run, "top/new/in", KIND_DIRECTORY);
+    const uint64_t granted = make(&run, "top/old/granted", KIND_DIRECTORY);
+    grant_team(&run, top, true);
+    const struct op_grant grant = {.name = {"team", 4}, .at.id = granted, .fixed = true, .uid = 1000, .gid = 1000};
+    must_apply(&run, (struct request){.kind = OP_GRANT, .grant = grant});
+    begin(&run);
+    ask(&run, SUBSCRIBE_NAMES, top);
+    deliver(&run);
+    subscriber_unsubscribe(run.subscriptions, run.subscriber, run.state, granted);
+    must_apply(
+        &run, (struct request){.kind = OP_RENAME, .rename = {.from = story_at("top/old/granted"), .to = story_at(to)}});
+    if (subscriber_must_restart(run.subscriber)) {
+        assert_true(is_new_way);
+        end(&run);
+        begin(&run);
+        ask(&run, SUBSCRIBE_NAMES, top);
+    }
+    deliver(&run);
+    assert_false(node_is_partial(state_node(run.view, top)));
+    free_run(&run);
+}
+
+static void test_a_moved_grant_brings_a_name_into_an_unlisted_directory(void **unused)
+{
+    (void)unused;
+    move_grant_below_unlisted("top/new/granted", true);
+    move_grant_below_unlisted("top/new/in/granted", true);
+}
+
+static void test_a_grant_that_moves_below_the_same_passage_keeps_the_view(void **unused)
+{
+    (void)unused;
+    move_grant_below_unlisted("top/old/in/granted", false);
+}
+
 /* One transaction creates a directory, renames it, and moves the granted directory into it. The key may learn the last
  * name, because it is on the way to the grant. The first name has never been on that way. */
 static void test_a_name_that_passes_within_a_transaction_stays_secret(void **unused)
@@ -418,6 +462,8 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_nothing_is_told_that_may_not_be_read),
                                        cmocka_unit_test(test_content_brings_a_subscription_to_its_directory),
                                        cmocka_unit_test(test_a_linked_file_moves_into_an_unlisted_directory),
+                                       cmocka_unit_test(test_a_moved_grant_brings_a_name_into_an_unlisted_directory),
+                                       cmocka_unit_test(test_a_grant_that_moves_below_the_same_passage_keeps_the_view),
                                        cmocka_unit_test(test_a_name_that_passes_within_a_transaction_stays_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
