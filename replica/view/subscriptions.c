@@ -301,6 +301,19 @@ static enum visibility visibility_of(const struct state *state, const struct rec
     return visibility == VISIBLE_ON_SHELF && is_new ? INVISIBLE : visibility;
 }
 
+/* A subscription to a node's old place does not prove that the view has got the node. A listing may not have reached it
+ * yet, or a user may not list that place. If the node moves, no later listing is sure to bring its locks. A user is
+ * also told of no lock while it may not read the file. */
+static bool may_lack_locks(const struct state *state, const struct recipient *recipient, const struct touched *touched)
+{
+    const struct subscriber *subscriber = recipient->subscriber;
+    if (!touched->was || !recipient->before)
+        return touched->was;
+    const bool may_lack = (touched->placed && subscriber->jobs) ||
+                          ((touched->placed || touched->access) && subscriber_is_user(subscriber, state));
+    return may_lack && !subscriber_may_not_read(subscriber, state, state_node(state, touched->znode));
+}
+
 static void write_arrival(struct subscriptions *subscriptions, const struct state *state,
                           const struct recipient *recipient, const struct touched *touched, uint64_t session)
 {
@@ -328,7 +341,7 @@ static void write_arrival(struct subscriptions *subscriptions, const struct stat
     if (is_hard_link)
         subscriber_write_target(subscriptions, subscriber, state, node);
     write_record(subscriptions, state, recipient, touched);
-    if (!recipient->before && touched->was)
+    if (may_lack_locks(state, recipient, touched))
         view_write_locks(subscriber_step(subscriptions, subscriber), state, touched->znode);
     if (arrives && node_has_names(node) && touched->was)
         write_moved_tree(subscriptions, state, recipient, touched, covered);

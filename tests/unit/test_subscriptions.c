@@ -458,6 +458,41 @@ static void test_the_name_listed_last_is_renamed(void **unused)
     move_during_listing("d/large", "d/renamed", "d/small");
 }
 
+/* The listing pauses after the large file. The locked file then moves to a place that no listing will come to. */
+static void move_locked_during_listing(enum subscription_kind kind, const char *listed)
+{
+    struct run run;
+    struct story *story = story_new();
+    char *large = memset(calloc(1, LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES - 1);
+    story_version(story, STATE_VERSION);
+    story_make(story, "d", KIND_DIRECTORY);
+    story_make(story, "d/large", KIND_FILE);
+    story_write(story, "d/large", large);
+    story_make(story, "d/locked", KIND_FILE);
+    story_session(story, 1);
+    const struct op_lock lock = {
+        .id = story_stat(story, "d/locked").id, .space = LOCK_FLOCK, .exclusive = true, .end = UINT64_MAX};
+    assert_int_equal(story_apply(story, (struct request){.kind = OP_LOCK, .lock = lock}), ERR_OK);
+    story_session(story, 2);
+    struct mount *mount = begin_story(&run, story, kind, listed);
+    assert_true(subscriber_work(run.subscriptions, mount->subscriber, run.state));
+    apply_told(&run, story, rename_of("d/locked", "moved"));
+    end_story(&run, story, "moved");
+    free(large);
+}
+
+static void test_a_locked_file_moves_behind_the_listing(void **unused)
+{
+    (void)unused;
+    move_locked_during_listing(SUBSCRIBE_ALL, "");
+}
+
+static void test_a_locked_file_leaves_a_directory_that_is_being_listed(void **unused)
+{
+    (void)unused;
+    move_locked_during_listing(SUBSCRIBE_NAMES, "d");
+}
+
 /* --- hostile input --- */
 
 /* Each step of damaged records is either refused or accepted, without a crash. */
@@ -502,6 +537,8 @@ int main(void)
         cmocka_unit_test(test_a_file_with_two_names_moves_ahead_of_the_listing),
         cmocka_unit_test(test_a_further_name_moves_behind_the_listing),
         cmocka_unit_test(test_the_name_listed_last_is_renamed),
+        cmocka_unit_test(test_a_locked_file_moves_behind_the_listing),
+        cmocka_unit_test(test_a_locked_file_leaves_a_directory_that_is_being_listed),
         cmocka_unit_test(test_a_directory_is_emptied_and_removed_at_once),
         cmocka_unit_test(test_content_stays_at_a_birth),
         cmocka_unit_test(test_spoiled_records_are_no_harm),

@@ -421,6 +421,56 @@ static void test_a_grant_that_moves_below_the_same_passage_keeps_the_view(void *
     move_grant_below_unlisted("top/old/in/granted", false);
 }
 
+/* Locks a file in a session that stays open. */
+static void hold_lock(struct run *run, uint64_t file)
+{
+    struct entry entry = {.zxid = ++run->workload.zxid, .request = {.kind = OP_CREATE_SESSION}};
+    entry.request.create_session = (struct op_create_session){.timeout_ms = 1000, .host = {"holder", 6}};
+    const uint64_t session = apply(run, &entry).id;
+    entry = (struct entry){.zxid = ++run->workload.zxid, .session = session, .number = 1, .request = {.kind = OP_LOCK}};
+    entry.request.lock = (struct op_lock){.id = file, .space = LOCK_FLOCK, .exclusive = true, .end = UINT64_MAX};
+    assert_int_equal(apply(run, &entry).code, ERR_OK);
+}
+
+/* The subscription to the whole tree covers the old place, but has brought nothing from there. */
+static void test_a_locked_file_moves_out_of_an_unlisted_directory(void **unused)
+{
+    struct run run = new_run();
+    struct lock_info info;
+    (void)unused;
+    make_with(&run, "unlisted", KIND_DIRECTORY, 0700);
+    const uint64_t file = make(&run, "unlisted/file", KIND_FILE);
+    hold_lock(&run, file);
+    grant_team(&run, ROOT_ID, true);
+    begin(&run);
+    ask(&run, SUBSCRIBE_ALL, ROOT_ID);
+    deliver(&run);
+    must_apply(&run, (struct request){.kind = OP_RENAME,
+                                      .rename = {.from = story_at("unlisted/file"), .to = story_at("file")}});
+    deliver(&run);
+    assert_true(state_lock_next(run.view, &(struct lock_walk){.id = file}, &info));
+    free_run(&run);
+}
+
+static void test_a_locked_file_becomes_readable(void **unused)
+{
+    struct run run = new_run();
+    struct lock_info info;
+    (void)unused;
+    const uint64_t file = make_with(&run, "file", KIND_FILE, 0600);
+    grant_team(&run, ROOT_ID, true);
+    begin(&run);
+    deliver(&run);
+    hold_lock(&run, file);
+    must_apply(
+        &run, (struct request){
+                  .kind = OP_SET_ATTR,
+                  .set_attr = {.at = story_at("file"), .aversion = NO_VERSION_CHECK, .mask = ATTR_MODE, .mode = 0644}});
+    deliver(&run);
+    assert_true(state_lock_next(run.view, &(struct lock_walk){.id = file}, &info));
+    free_run(&run);
+}
+
 /* One transaction creates a directory, renames it, and moves the granted directory into it. The key may learn the last
  * name, because it is on the way to the grant. The first name has never been on that way. */
 static void test_a_name_that_passes_within_a_transaction_stays_secret(void **unused)
@@ -464,6 +514,8 @@ int main(void)
                                        cmocka_unit_test(test_a_linked_file_moves_into_an_unlisted_directory),
                                        cmocka_unit_test(test_a_moved_grant_brings_a_name_into_an_unlisted_directory),
                                        cmocka_unit_test(test_a_grant_that_moves_below_the_same_passage_keeps_the_view),
+                                       cmocka_unit_test(test_a_locked_file_becomes_readable),
+                                       cmocka_unit_test(test_a_locked_file_moves_out_of_an_unlisted_directory),
                                        cmocka_unit_test(test_a_name_that_passes_within_a_transaction_stays_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
