@@ -445,14 +445,13 @@ static bool is_granted(const struct subscriber *subscriber, const struct state *
     return granted;
 }
 
-/* Returns whether the new way to a grant, from `directory` upwards, passes through a new name in a directory that the
- * subscriber may not list. The mount takes such a directory for complete, and would never ask for the name. */
-static bool opens_a_passage(const struct look *look, const struct node *directory)
+/* Returns whether listings lead from a granted directory down to this one. A user may be allowed to list a directory
+ * but not its parent. A subscription to a whole tree does not reach such a directory, and would miss a grant that moves
+ * there. */
+static bool is_listed_from_grant(const struct subscriber *subscriber, const struct state *state, uint64_t id)
 {
-    const struct node *above;
-    for (; (above = node_parent(look->state, directory)); directory = above)
-        if (subscriber_may_not_read(look->subscriber, look->state, above) &&
-            !was_on_way(look, node_own_id(directory), true))
+    for (; id && (rights_now(subscriber, state, id) & DIRECTORY_LIST) != 0; id = node_parent_id(state_node(state, id)))
+        if (!subscriber_is_user(subscriber, state) || is_granted(subscriber, state, id))
             return true;
     return false;
 }
@@ -471,9 +470,8 @@ bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct st
     const unsigned had = principal_directory_rights(state, principal, touched->id, moments->find, moments->before);
     const unsigned has = rights_now(subscriber, state, touched->id);
     const bool on_way = subscriber_is_on_way(subscriber, state, directory);
-    const struct look look = {.subscriber = subscriber, .state = state, .moments = moments};
     if (on_way && touched->from != touched->to &&
-        ((from & to & DIRECTORY_LIST) == 0 || opens_a_passage(&look, directory)))
+        ((from & DIRECTORY_LIST) == 0 || !is_listed_from_grant(subscriber, state, touched->to)))
         return true;
     struct node_stat stat;
     node_stat(directory, &stat);
