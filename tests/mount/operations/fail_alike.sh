@@ -30,7 +30,7 @@ restore_the_highest() {
     page_says 'the backup with the highest zxid on all members'
     for host in 1 2 3; do check "host $host gets the backup" on $host "pactctl restore --force ${highest#* }"; done
     start 1 2 3
-    page_says 'moves the old files to'
+    page_says 'keeps the old files'
     check "the old log is kept" compgen -G "$(data 1)/former-*/log-*"
     check "the restored cluster is well" eventually ctl health --strict
     check "it has all $(wc -l <"$WORK/acknowledged") acknowledged writes" has_all_writes
