@@ -10,7 +10,7 @@
 # play WRITER READER: prints the errors of the reader. The reader is stopped meanwhile, so that its ghosts get all moves at once.
 play() {
     python3 - "$@" "$(worker_of "$(mount_pid "$2")")" "$(repeated 600)" <<'END'
-import os, signal, sys, tempfile
+import os, signal, sys, tempfile, time
 writer, reader, worker, rounds = *sys.argv[1:3], *map(int, sys.argv[3:])
 name = os.path.basename(tempfile.mkdtemp(dir=writer))
 writer, reader, files = f'{writer}/{name}', f'{reader}/{name}', [f'f{number}' for number in range(20)]
@@ -19,6 +19,10 @@ def sync(path):
     fd = os.open(path, os.O_RDONLY)
     os.fsync(fd)
     os.close(fd)
+
+# Ghosts yield to lookups for at most 200 ms without a break. On a fast machine, all rounds would be one such series.
+def end_series():
+    time.sleep(0.011)  # A series goes on for 10 ms after its last lookup, and no event shows its end.
 
 for path in 'to0/d/sub', 'to1', 'files0', 'files1':
     os.makedirs(f'{writer}/{path}')
@@ -42,6 +46,7 @@ for turn in range(rounds):
         os.stat(f'{reader}/to{new}/d/sub')
     except OSError as error:
         print(f'in round {turn}: {error}')
+    end_series()
 END
 }
 
