@@ -415,17 +415,24 @@ static void test_content_stays_at_a_birth(void **unused)
     end_story(&run, story, "f");
 }
 
-/* The large file fills a slice, so the listing of the tree pauses after it. Then a name moves. The mount must end up
- * with everything, including this path. */
-static void move_during_listing(const char *from, const char *to, const char *path)
+/* The file d/large fills a slice, so a listing pauses after it. */
+static struct story *story_with_large_file(void)
 {
-    struct run run;
     struct story *story = story_new();
     char *large = memset(calloc(1, LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES - 1);
     story_version(story, STATE_VERSION);
     story_make(story, "d", KIND_DIRECTORY);
     story_make(story, "d/large", KIND_FILE);
     story_write(story, "d/large", large);
+    free(large);
+    return story;
+}
+
+/* A name moves while the listing pauses. The mount must end up with everything, including this path. */
+static void move_during_listing(const char *from, const char *to, const char *path)
+{
+    struct run run;
+    struct story *story = story_with_large_file();
     story_make(story, "d/small", KIND_FILE);
     story_make(story, "d/later", KIND_DIRECTORY);
     story_make(story, "d/later/inner", KIND_DIRECTORY);
@@ -437,7 +444,6 @@ static void move_during_listing(const char *from, const char *to, const char *pa
     assert_true(subscriber_work(run.subscriptions, mount->subscriber, run.state));
     apply_told(&run, story, rename_of(from, to));
     end_story(&run, story, path);
-    free(large);
 }
 
 static void test_a_file_with_two_names_moves_ahead_of_the_listing(void **unused)
@@ -462,12 +468,7 @@ static void test_the_name_listed_last_is_renamed(void **unused)
 static void move_locked_during_listing(enum subscription_kind kind, const char *listed)
 {
     struct run run;
-    struct story *story = story_new();
-    char *large = memset(calloc(1, LIMIT_DATA_BYTES), 'x', LIMIT_DATA_BYTES - 1);
-    story_version(story, STATE_VERSION);
-    story_make(story, "d", KIND_DIRECTORY);
-    story_make(story, "d/large", KIND_FILE);
-    story_write(story, "d/large", large);
+    struct story *story = story_with_large_file();
     story_make(story, "d/locked", KIND_FILE);
     story_session(story, 1);
     const struct op_lock lock = {
@@ -478,7 +479,6 @@ static void move_locked_during_listing(enum subscription_kind kind, const char *
     assert_true(subscriber_work(run.subscriptions, mount->subscriber, run.state));
     apply_told(&run, story, rename_of("d/locked", "moved"));
     end_story(&run, story, "moved");
-    free(large);
 }
 
 static void test_a_locked_file_moves_behind_the_listing(void **unused)
