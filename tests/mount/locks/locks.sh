@@ -98,7 +98,10 @@ check "the token grows with each acquisition" eval "
             ((now > last)) || exit 1
         last=\$now
     done"
+# Mount c may not have seen the last lock yet, and mount a may see its release later than c does.
+settle
 eventually clean
+settle
 check "nobody holds it: 0" test "$(token "$a/l")" == 0
 
 echo "# waits that end"
