@@ -53,8 +53,11 @@ touch "$WORK/held"
 go_back_with_unit "$late" &
 command=$!
 check "the late ZooKeeper exits" eventually grep -x 13 "$WORK/ends-$late"
+# The leader starts again too. A new follower may get no vote from a leader that is already elected, and both then wait for initLimit.
+stop_zookeepers $second
 systemctl kill --signal KILL zookeeper-$first && eventually test -s "$WORK/ends-$first"
 rm "$obstacle" "$WORK/ends-$first" && systemctl restart zookeeper-$first
+start_zookeepers $second
 check "the others serve" eventually all_serve $first $second
 rm "$WORK/held"
 check "the command starts the late ZooKeeper again, which serves then" eventually all_serve "$late"
