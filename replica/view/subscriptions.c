@@ -140,6 +140,12 @@ static void restart(struct subscriber *subscriber)
         subscriber->wake(subscriber->arg);
 }
 
+static void add_recipients_on_way(struct subscriptions *subscriptions, const struct state *state, uint64_t directory)
+{
+    for (const struct node *up = state_node(state, directory); up; up = node_parent(state, up))
+        send_to_subscribers(subscriptions, node_own_id(up), SUBSCRIBE_NODE, (struct side){0});
+}
+
 /* Finds the subscribers with limited rights that must start over. That includes one that has only the directory's new
  * parent, because the directory may contain a grant. */
 static void find_upset(struct subscriptions *subscriptions, const struct state *state, const struct moments *moments)
@@ -152,8 +158,7 @@ static void find_upset(struct subscriptions *subscriptions, const struct state *
         begin_span(subscriptions);
         find_audience(subscriptions, state, touched);
         if (touched->is && touched->from != touched->to)
-            for (const struct node *up = state_node(state, touched->to); up; up = node_parent(state, up))
-                send_to_subscribers(subscriptions, node_own_id(up), SUBSCRIBE_NODE, (struct side){0});
+            add_recipients_on_way(subscriptions, state, touched->to);
         for (size_t j = 0; j < subscriptions->recipient_count; j++)
             if (subscriber_is_upset_by(subscriptions->recipients[j].subscriber, state, moments, touched))
                 restart(subscriptions->recipients[j].subscriber);
@@ -301,17 +306,25 @@ static enum visibility visibility_of(const struct state *state, const struct rec
     return visibility == VISIBLE_ON_SHELF && is_new ? INVISIBLE : visibility;
 }
 
+/* A listing brings the locks of a file that the user may not read. The view must follow those locks, or they would
+ * become stale. */
+static bool sees_locks(const struct subscriber *subscriber, const struct state *state, const struct node *node)
+{
+    if (!subscriber_may_not_read(subscriber, state, node))
+        return true;
+    const bool by_id = subscription_find(subscriber, node_own_id(node));
+    return !node_has_names(node) && subscriber_visibility(subscriber, state, node, by_id) != INVISIBLE;
+}
+
 /* A subscription to a node's old place does not prove that the view has got the node. A listing may not have reached it
- * yet, or a user may not list that place. If the node moves, no later listing is sure to bring its locks. A user is
- * also told of no lock while it may not read the file. */
+ * yet, or a user may not list that place. If the node moves, no later listing is sure to bring its locks. */
 static bool may_lack_locks(const struct state *state, const struct recipient *recipient, const struct touched *touched)
 {
     const struct subscriber *subscriber = recipient->subscriber;
     if (!touched->was || !recipient->before)
         return touched->was;
-    const bool may_lack = (touched->placed && subscriber->jobs) ||
-                          ((touched->placed || touched->access) && subscriber_is_user(subscriber, state));
-    return may_lack && !subscriber_may_not_read(subscriber, state, state_node(state, touched->znode));
+    const bool may_lack = touched->placed && (subscriber->jobs || subscriber_is_user(subscriber, state));
+    return may_lack && sees_locks(subscriber, state, state_node(state, touched->znode));
 }
 
 static void write_arrival(struct subscriptions *subscriptions, const struct state *state,
@@ -455,6 +468,26 @@ static void forget_gone(struct subscriptions *subscriptions)
     }
 }
 
+/* A directory that a user may not list shows the names that lead to its grants, and the mount takes that list for
+ * complete. So the view needs the new way to a moved grant, even if the view does not have that grant. */
+static void write_ways_to_grants(struct subscriptions *subscriptions, const struct state *state)
+{
+    for (size_t i = 0; subscriptions->limited && i < subscriptions->touches.count; i++) {
+        const struct touched *touched = &subscriptions->touches.list[i];
+        const struct node *node = touched->was && touched->is ? state_entry(state, touched->id) : NULL;
+        if (!node || !node_has_names(node) || touched->from == touched->to)
+            continue;
+        const struct span span = begin_span(subscriptions);
+        add_recipients_on_way(subscriptions, state, touched->to);
+        for (size_t j = span.from; j < subscriptions->recipient_count; j++) {
+            struct subscriber *subscriber = subscriptions->recipients[j].subscriber;
+            if (subscriber_is_user(subscriber, state) && subscriber_is_on_way(subscriber, state, node))
+                subscriber_make_known(subscriptions, subscriber, state, node);
+        }
+        subscriptions->recipient_count = span.from;
+    }
+}
+
 /* --- locks, changes, results --- */
 
 /* Finds the subscribers that see a znode. A znode that is seen through another of its names has its own subscription.
@@ -482,7 +515,7 @@ static void write_locks(struct subscriptions *subscriptions, const struct state 
         const struct node *node = state_node(state, lock->id);
         for (size_t j = 0; j < span.count; j++) {
             struct subscriber *subscriber = subscriptions->recipients[span.from + j].subscriber;
-            if (!node || lock->session == subscriber->session || !subscriber_may_not_read(subscriber, state, node))
+            if (!node || lock->session == subscriber->session || sees_locks(subscriber, state, node))
                 view_append(subscriber_step(subscriptions, subscriber), record);
         }
         subscriptions->recipient_count = span.from;
@@ -608,6 +641,7 @@ static void write_steps(struct subscriptions *subscriptions, const struct state 
         write_arrivals(subscriptions, state, entry);
         write_hidden(subscriptions, state, &moments);
     }
+    write_ways_to_grants(subscriptions, state);
     subscriptions_check_indirect(subscriptions, state);
     write_locks(subscriptions, state);
     write_changes(subscriptions, state, &moments, changes);

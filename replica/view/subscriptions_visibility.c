@@ -445,17 +445,6 @@ static bool is_granted(const struct subscriber *subscriber, const struct state *
     return granted;
 }
 
-/* Returns whether listings lead from a granted directory down to this one. A user may be allowed to list a directory
- * but not its parent. A subscription to a whole tree does not reach such a directory, and would miss a grant that moves
- * there. */
-static bool is_listed_from_grant(const struct subscriber *subscriber, const struct state *state, uint64_t id)
-{
-    for (; id && (rights_now(subscriber, state, id) & DIRECTORY_LIST) != 0; id = node_parent_id(state_node(state, id)))
-        if (!subscriber_is_user(subscriber, state) || is_granted(subscriber, state, id))
-            return true;
-    return false;
-}
-
 bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct state *state,
                             const struct moments *moments, const struct touched *touched)
 {
@@ -470,8 +459,7 @@ bool subscriber_is_upset_by(const struct subscriber *subscriber, const struct st
     const unsigned had = principal_directory_rights(state, principal, touched->id, moments->find, moments->before);
     const unsigned has = rights_now(subscriber, state, touched->id);
     const bool on_way = subscriber_is_on_way(subscriber, state, directory);
-    if (on_way && touched->from != touched->to &&
-        ((from & DIRECTORY_LIST) == 0 || !is_listed_from_grant(subscriber, state, touched->to)))
+    if (on_way && touched->from != touched->to && (from & to & DIRECTORY_LIST) == 0)
         return true;
     struct node_stat stat;
     node_stat(directory, &stat);

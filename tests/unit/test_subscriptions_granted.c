@@ -397,11 +397,7 @@ static void move_grant_below_unlisted(const char *to)
     subscriber_unsubscribe(run.subscriptions, run.subscriber, run.state, granted);
     must_apply(
         &run, (struct request){.kind = OP_RENAME, .rename = {.from = story_at("top/old/granted"), .to = story_at(to)}});
-    if (subscriber_must_restart(run.subscriber)) {
-        end(&run);
-        begin(&run);
-        ask(&run, SUBSCRIBE_NAMES, top);
-    }
+    assert_false(subscriber_must_restart(run.subscriber));
     deliver(&run);
     assert_false(node_is_partial(state_node(run.view, top)));
     free_run(&run);
@@ -414,15 +410,31 @@ static void test_a_moved_grant_brings_a_name_into_an_unlisted_directory(void **u
     move_grant_below_unlisted("top/new/in/granted");
 }
 
-/* Locks a file in a session that stays open. */
-static void hold_lock(struct run *run, uint64_t file)
+static void test_a_grant_that_moves_below_the_same_passage_keeps_the_view(void **unused)
+{
+    (void)unused;
+    move_grant_below_unlisted("top/old/in/granted");
+}
+
+/* Locks a file in a new session, and returns that session. */
+static uint64_t hold_lock(struct run *run, uint64_t file)
 {
     struct entry entry = {.zxid = ++run->workload.zxid, .request = {.kind = OP_CREATE_SESSION}};
     entry.request.create_session = (struct op_create_session){.timeout_ms = 1000, .host = {"holder", 6}};
+    memcpy(entry.request.create_session.nonce, &entry.zxid, sizeof entry.zxid);
     const uint64_t session = apply(run, &entry).id;
     entry = (struct entry){.zxid = ++run->workload.zxid, .session = session, .number = 1, .request = {.kind = OP_LOCK}};
     entry.request.lock = (struct op_lock){.id = file, .space = LOCK_FLOCK, .exclusive = true, .end = UINT64_MAX};
     assert_int_equal(apply(run, &entry).code, ERR_OK);
+    return session;
+}
+
+static void set_file_mode(struct run *run, uint32_t mode)
+{
+    struct request request = {.kind = OP_SET_ATTR};
+    request.set_attr =
+        (struct op_set_attr){.at = story_at("file"), .aversion = NO_VERSION_CHECK, .mask = ATTR_MODE, .mode = mode};
+    must_apply(run, request);
 }
 
 /* The subscription to the whole tree covers the old place, but has brought nothing from there. */
@@ -455,12 +467,51 @@ static void test_a_locked_file_becomes_readable(void **unused)
     begin(&run);
     deliver(&run);
     hold_lock(&run, file);
-    must_apply(
-        &run, (struct request){
-                  .kind = OP_SET_ATTR,
-                  .set_attr = {.at = story_at("file"), .aversion = NO_VERSION_CHECK, .mask = ATTR_MODE, .mode = 0644}});
+    set_file_mode(&run, 0644);
     deliver(&run);
     assert_true(state_lock_next(run.view, &(struct lock_walk){.id = file}, &info));
+    free_run(&run);
+}
+
+static void test_a_lock_ends_while_its_file_is_unreadable(void **unused)
+{
+    struct run run = new_run();
+    struct lock_info info;
+    (void)unused;
+    const uint64_t file = make_with(&run, "file", KIND_FILE, 0644);
+    grant_team(&run, ROOT_ID, true);
+    begin(&run);
+    const uint64_t holder = hold_lock(&run, file);
+    deliver(&run);
+    assert_true(state_lock_next(run.view, &(struct lock_walk){.id = file}, &info));
+    set_file_mode(&run, 0600);
+    struct entry end = {.zxid = ++run.workload.zxid, .session = holder, .number = 2, .request = {.kind = OP_UNLOCK}};
+    end.request.unlock = (struct op_unlock){.id = file, .scope = UNLOCK_OWNER, .space = LOCK_FLOCK};
+    assert_int_equal(apply(&run, &end).code, ERR_OK);
+    set_file_mode(&run, 0644);
+    deliver(&run);
+    assert_false(state_lock_next(run.view, &(struct lock_walk){.id = file}, &info));
+    free_run(&run);
+}
+
+static void test_a_user_sees_the_locks_of_the_files_that_it_sees(void **unused)
+{
+    struct run run = new_run();
+    (void)unused;
+    const uint64_t unlisted = make_with(&run, "unlisted", KIND_DIRECTORY, 0700);
+    const uint64_t hidden = make(&run, "unlisted/file", KIND_FILE);
+    const uint64_t unreadable = make_with(&run, "file", KIND_FILE, 0622);
+    grant_team(&run, ROOT_ID, true);
+    begin(&run);
+    ask(&run, SUBSCRIBE_ALL, ROOT_ID);
+    deliver(&run);
+    hold_lock(&run, unlisted);
+    hold_lock(&run, hidden);
+    hold_lock(&run, unreadable);
+    deliver(&run);
+    assert_int_equal(state_lock_zxid(run.view, unlisted), 0);
+    assert_int_equal(state_lock_zxid(run.view, hidden), 0);
+    assert_int_not_equal(state_lock_zxid(run.view, unreadable), 0);
     free_run(&run);
 }
 
@@ -506,7 +557,10 @@ int main(void)
                                        cmocka_unit_test(test_content_brings_a_subscription_to_its_directory),
                                        cmocka_unit_test(test_a_linked_file_moves_into_an_unlisted_directory),
                                        cmocka_unit_test(test_a_moved_grant_brings_a_name_into_an_unlisted_directory),
+                                       cmocka_unit_test(test_a_grant_that_moves_below_the_same_passage_keeps_the_view),
                                        cmocka_unit_test(test_a_locked_file_becomes_readable),
+                                       cmocka_unit_test(test_a_user_sees_the_locks_of_the_files_that_it_sees),
+                                       cmocka_unit_test(test_a_lock_ends_while_its_file_is_unreadable),
                                        cmocka_unit_test(test_a_locked_file_moves_out_of_an_unlisted_directory),
                                        cmocka_unit_test(test_a_name_that_passes_within_a_transaction_stays_secret)};
     return cmocka_run_group_tests(tests, NULL, NULL);
