@@ -261,7 +261,12 @@ if needs resent_calls; then
 fi
 check "its user unmounts it" as_user fusermount3 -u "$home/mnt"
 check "and it ends" eventually has_exited "$supervisor"
-check "SIGTERM unmounts as well" eval 'as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt" && pkill -TERM -f -x -- "$pactfs $SERVERS $home/mnt" && eventually not mountpoint -q "$home/mnt"'
+# Root may not look at a user's mount, so only the mount table shows whether that mount is there.
+check "it mounts again" as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt"
+check "and is in the mount table" grep -qF " $home/mnt " /proc/mounts
+pkill -TERM -f -x -- "$pactfs $SERVERS $home/mnt"
+check "SIGTERM ends it" eventually not runs_at "$home/mnt"
+check "and unmounts as well" not grep -qF " $home/mnt " /proc/mounts
 check "a dead one is mounted over" eval 'as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt" && pkill -KILL -f -x -- "$pactfs $SERVERS $home/mnt" && eventually not pgrep -f "^pactfs-worker $home/mnt" &&
     as_user timeout 60 "$pactfs" "$SERVERS" "$home/mnt" && as_user test -d "$home/mnt/theirs"'
 as_user fusermount3 -u "$home/mnt"
