@@ -529,6 +529,20 @@ static void test_own_content_rests(void **unused)
     expect_empty(queue);
 }
 
+/* A new worker repeats the announcements from this zxid on, so it must not be that of a later commit. */
+static void test_oldest_rest_of_all_directories(void **unused)
+{
+    (void)unused;
+    struct ghost_queue *queue = new_at(START);
+    push_own(queue, 7, 1, 40);
+    push_own(queue, 8, 2, 41);
+    push_own(queue, 9, 3, 42);
+    assert_int_equal(ghost_queue_info(queue).rests, 40);
+    push(queue, GHOST_CREATE, 10, 1, "a");
+    assert_int_equal(ghost_queue_info(queue).rests, 41);
+    ghost_queue_free(queue);
+}
+
 /* Whatever else is to be announced in the directory does not wait for it, nor pass it. */
 static void test_rest_is_disturbed(void **unused)
 {
@@ -649,6 +663,7 @@ int main(void)
         cmocka_unit_test(test_nothing_goes_with_what_is_void),
         cmocka_unit_test(test_own_changes_beyond_the_limit),
         cmocka_unit_test(test_own_content_rests),
+        cmocka_unit_test(test_oldest_rest_of_all_directories),
         cmocka_unit_test(test_rest_is_disturbed),
         cmocka_unit_test(test_removed_while_it_rests),
         cmocka_unit_test(test_deferred_job),

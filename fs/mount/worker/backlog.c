@@ -1,6 +1,7 @@
 #include "fs/mount/worker/backlog.h"
 
 #include "fs/mount/base/handover.h"
+#include "fs/mount/base/request_id.h"
 #include "fs/mount/events/ghost.h"
 #include "fs/mount/processes/owner.h"
 #include "replica/state/apply/changes.h"
@@ -22,11 +23,24 @@ void backlog_close(struct backlog *backlog)
     view_bytes_free(&backlog->records);
 }
 
-bool backlog_is_new(const struct backlog *backlog, const struct mount *mount, const struct changes *changes)
+bool backlog_is_new(const struct backlog *backlog, const struct changes *changes)
 {
-    const bool is_own_content = changes->session == atomic_load(&mount->handover->client.session) &&
-                                changes->count == 1 && changes->list[0].kind == CHANGE_DATA;
-    return changes->zxid > backlog->announced || is_own_content;
+    return changes->zxid > backlog->announced;
+}
+
+/* One entry can hold more than content, such as the name of a new file. Only the content can have been delayed. */
+void backlog_announce_delayed(struct backlog *backlog, struct mount *mount, const struct changes *changes)
+{
+    if (!request_has_made(mount, changes))
+        return;
+    for (size_t i = 0; i < changes->count; i++) {
+        struct changes content = *changes;
+        content.list = &changes->list[i];
+        content.count = 1;
+        if (content.list->kind == CHANGE_DATA)
+            backlog_announce(backlog, mount, &content);
+    }
+    ghosts_begin(mount->ghosts);
 }
 
 static void announce_held(struct backlog *backlog, struct ghosts *ghosts)

@@ -21,8 +21,10 @@ struct backlog {
 uint64_t backlog_open(struct backlog *backlog, const struct handover *handover);
 void backlog_close(struct backlog *backlog); /* Call it after the client is closed. */
 
-/* Returns whether the previous worker may have left a missed entry unannounced. */
-bool backlog_is_new(const struct backlog *backlog, const struct mount *mount, const struct changes *changes);
+/* Returns whether a missed entry is newer than the last one that the previous worker has announced. */
+bool backlog_is_new(const struct backlog *backlog, const struct changes *changes);
+/* Announces those changes of an older entry whose events the previous worker may have delayed. */
+void backlog_announce_delayed(struct backlog *backlog, struct mount *mount, const struct changes *changes);
 /* Announces the changes, after those that have waited. */
 void backlog_announce(struct backlog *backlog, struct mount *mount, const struct changes *changes);
 /* Announces the changes that have waited, and records the view's zxid as announced. */

@@ -146,8 +146,10 @@ struct missed_replay {
 static void on_missed(void *arg, const struct changes *changes)
 {
     struct missed_replay *missed = arg;
-    if (!backlog_is_new(&missed->serving->backlog, &missed->serving->mount, changes))
+    if (!backlog_is_new(&missed->serving->backlog, changes)) {
+        backlog_announce_delayed(&missed->serving->backlog, &missed->serving->mount, changes);
         return;
+    }
     for (const struct change *change = changes->list; change < changes->list + changes->count; change++)
         missed->hides_directory |=
             change->kind == CHANGE_DELETE && change->hidden && change->node_kind == KIND_DIRECTORY;
