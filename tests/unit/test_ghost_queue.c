@@ -543,6 +543,20 @@ static void test_oldest_rest_of_all_directories(void **unused)
     ghost_queue_free(queue);
 }
 
+/* The queue of a new worker can have content under a name that the file has lost since. */
+static void test_other_host_writes_under_the_new_name(void **unused)
+{
+    (void)unused;
+    struct ghost_queue *queue = new_at(START);
+    push_own(queue, 7, 1, 40);
+    push(queue, GHOST_DATA, 7, 1, "renamed");
+    expect_done(queue, GHOST_DATA, 7);
+    struct ghost_job *job = expect(queue, GHOST_DATA, 7);
+    assert_string_equal(job->change.name, "renamed");
+    ghost_queue_done(queue, job);
+    expect_empty(queue);
+}
+
 /* Whatever else is to be announced in the directory does not wait for it, nor pass it. */
 static void test_rest_is_disturbed(void **unused)
 {
@@ -664,6 +678,7 @@ int main(void)
         cmocka_unit_test(test_own_changes_beyond_the_limit),
         cmocka_unit_test(test_own_content_rests),
         cmocka_unit_test(test_oldest_rest_of_all_directories),
+        cmocka_unit_test(test_other_host_writes_under_the_new_name),
         cmocka_unit_test(test_rest_is_disturbed),
         cmocka_unit_test(test_removed_while_it_rests),
         cmocka_unit_test(test_deferred_job),
