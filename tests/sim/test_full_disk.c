@@ -18,13 +18,14 @@ enum {
 };
 
 static unsigned failing_snapshots;
+static int snapshot_error;
 
 int __wrap_snapshot_writer_begin(struct store *store, uint64_t zxid, struct snapshot_writer **writer)
 {
     if (failing_snapshots == 0)
         return __real_snapshot_writer_begin(store, zxid, writer);
     failing_snapshots--;
-    return ERR_IO;
+    return snapshot_error;
 }
 
 static struct request write_of(const char *name)
@@ -54,6 +55,7 @@ static void fill_tree(struct cluster *cluster)
 static void allow_long_logs(struct cluster *cluster)
 {
     failing_snapshots = 0;
+    snapshot_error = ERR_IO;
     for (unsigned i = 0; i < cluster->server_count; i++)
         cluster->servers[i]->snapshot_every = UINT32_MAX;
 }
@@ -87,14 +89,36 @@ static void expect_space(struct server *server, uint64_t after_ms)
     expect_that(server->cluster, !server->replica->full, "the replica has space again");
 }
 
-static void the_log_leaves_space_while_snapshots_fail(struct cluster *cluster)
+static void outlast_failing_snapshots(struct server *server)
 {
-    struct server *server = start_alone(cluster);
     failing_snapshots = UINT32_MAX;
+    snapshot_error = ERR_IO;
     write_until_full(server);
-    cluster_pass(cluster, SETTLE_MS);
+    cluster_pass(server->cluster, SETTLE_MS);
     failing_snapshots = 0;
     expect_space(server, RETRY_MS);
+}
+
+static void the_log_leaves_space_while_snapshots_fail(struct cluster *cluster)
+{
+    outlast_failing_snapshots(start_alone(cluster));
+}
+
+/* After a snapshot that did not fit, the log may take all space. That ends with the next snapshot that fits. */
+static void the_log_leaves_space_again_when_a_snapshot_has_fitted(struct cluster *cluster)
+{
+    struct server *server = start_alone(cluster);
+    struct checkpoint *checkpoint = &server->replica->history.checkpoint;
+    failing_snapshots = UINT32_MAX;
+    snapshot_error = ERR_NO_SPACE;
+    checkpoint->every_entries = 1;
+    cluster_pass(cluster, SETTLE_MS);
+    expect_that(cluster, checkpoint->has_lacked_space, "a snapshot has not fitted");
+    failing_snapshots = 0;
+    cluster_pass(cluster, RETRY_MS);
+    expect_that(cluster, !checkpoint->has_lacked_space, "the next snapshot has fitted");
+    checkpoint->every_entries = UINT32_MAX;
+    outlast_failing_snapshots(server);
 }
 
 static void a_full_disk_ends_the_pause_after_a_failed_snapshot(struct cluster *cluster)
@@ -188,6 +212,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         {CASE(the_log_leaves_space_while_snapshots_fail, SLOW_NOTHING)},
+        {CASE(the_log_leaves_space_again_when_a_snapshot_has_fitted, SLOW_NOTHING)},
         {CASE(a_full_disk_ends_the_pause_after_a_failed_snapshot, SLOW_NOTHING)},
         {CASE(a_follower_catches_up_with_more_log_than_its_disk_holds, SLOW_NOTHING)},
         {CASE(the_log_leaves_more_than_the_estimate, SLOW_NOTHING)},

@@ -223,6 +223,25 @@ static void only_a_logged_entry_of_the_leader_confirms_a_list(struct cluster *cl
     expect_that(cluster, roles.leader->replica->leader.confirmed_zxid == 0, "a full leader confirms nothing");
 }
 
+/* The first list cannot name the directory of an absent founder. If that list counted as a name, the founder could vote
+ * with an empty directory. */
+static void the_first_list_names_no_absent_founder(struct cluster *cluster)
+{
+    const struct roles roles = start_ensemble(cluster);
+    struct membership list;
+    uint64_t zxid;
+    server_hold(roles.other, true);
+    server_crash(roles.other, PROCESS_KILLED);
+    cluster_pass(cluster, SETTLE_MS);
+    operator_add_observer(cluster, "4");
+    assert_true(members_now(roles.leader->replica, &list, &zxid));
+    expect_that(cluster, membership_find(&list, roles.other->id)->any, "the absent founder has no name");
+    expect_that(cluster, members_name_self(roles.follower->replica), "the present follower has its name");
+    server_start(roles.other);
+    expect_ensemble(cluster, members, NULL);
+    expect_that(cluster, !members_name_self(roles.other->replica), "the list does not name the founder that is back");
+}
+
 /* Returns an entry with the present list, but without this replica. */
 static struct entry own_removal(const struct replica *replica, uint64_t zxid)
 {
@@ -344,6 +363,7 @@ int main(int argc, char **argv)
         {CASE(only_a_leader_takes_over_after_a_full_disk, SLOW_NOTHING)},
         {CASE(a_refused_or_needless_change_logs_no_list, SLOW_NOTHING)},
         {CASE(only_a_logged_entry_of_the_leader_confirms_a_list, SLOW_NOTHING)},
+        {CASE(the_first_list_names_no_absent_founder, SLOW_NOTHING)},
         {CASE(an_overriding_list_yields_only_to_a_list_of_the_present_term, SLOW_NOTHING)},
         {CASE(a_list_that_the_log_refuses_changes_no_voters, SLOW_NOTHING)},
         {CASE(a_follower_does_no_work_of_a_leader, SLOW_NOTHING)},
