@@ -102,13 +102,12 @@ def read_list(file, names):
     return listed
 
 
-def run_stage(stage, tests, wanted, trials):
+def tests_of_stage(stage, tests, trials):
     """Seeds take about the same time, and so run in their order."""
     tests = [test for test in tests if re.match(stage, test.name)]
     if '#' not in stage:
         tests.sort(key=lambda test: trials.baseline(test)['seconds'])
-    for test in tests:
-        trials.try_all(test, wanted)
+    return tests
 
 
 def report(names, harmless, known, results):
@@ -149,10 +148,12 @@ def main():
     tests = [test for test in build_tests(directory / 'source') if re.search(arguments.tests, test.name)]
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     trials = Trials(names, directory / 'flags', Results(directory / 'results'))
-    for stage in QUICK_STAGES:
-        run_stage(stage, tests, set(chosen), trials)
-    for stage in SLOW_STAGES:
-        run_stage(stage, tests, set(chosen) - harmless, trials)
+    for stages, attempt, wanted in ((QUICK_STAGES, trials.try_all, set(chosen)),
+                                    (SLOW_STAGES, trials.try_all, set(chosen) - harmless),
+                                    (QUICK_STAGES + SLOW_STAGES, trials.try_alone, set(chosen) - harmless - known)):
+        for stage in stages:
+            for test in tests_of_stage(stage, tests, trials):
+                attempt(test, wanted)
     return 0 if report(chosen, harmless, known, trials.results) else 1
 
 

@@ -2,6 +2,7 @@
 
 Most mutants pass most tests, so a test runs with several mutants at once. If the group fails, the mutant that began to act
 last is the suspect. A mutant counts as found only if it fails alone. One mutant can hide another in a group that passes, so the method may miss a find, but never invents one.
+try_alone finds what the groups have missed.
 """
 import array
 import json
@@ -100,6 +101,12 @@ class Trials:
     def untried(self, test, wanted):
         return [name for name in self.baseline(test)['reached']
                 if name in wanted and name not in self.results.found_by and (test.name, name) not in self.results.passed]
+
+    def try_alone(self, test, wanted):
+        """Tries each mutant without any other, even if the mutant has passed this test in a group."""
+        for name in self.baseline(test)['reached']:
+            if name in wanted and name not in self.results.found_by:
+                self.try_group(test, [name])
 
     def try_all(self, test, wanted):
         """The groups grow while they pass, so that about every second one fails."""
