@@ -9,7 +9,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { SHARED_NUMBERS = 256, NUMBERS_EACH = 16 };
+/* The shared table must stay below SHARED_NUMBERS. Under a long load, it keeps some hundred files of /proc open. */
+enum { SHARED_NUMBERS = 2048, NUMBERS_EACH = 16 };
 
 static _Thread_local long first_number; /* It is 0 in a thread that uses the shared table. */
 
