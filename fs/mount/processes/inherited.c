@@ -141,6 +141,12 @@ static bool only_waits(const struct inherited *inherited, fuse_ino_t ino, pid_t 
     return false;
 }
 
+/* A new worker fences before it serves, and mount->device is still 0 then. */
+static bool is_on_mount(const struct inherited *inherited, const struct fdtable *table, const struct fdinfo *info)
+{
+    return process_mount_device(fdtable_pid(table), info->mount_id) == inherited->mount->handover->device;
+}
+
 /* Returns whether a descriptor refers to a locked file. It reads fdinfo, because /proc/PID/fd would wait for this mount
  * during an execve that closes the descriptor. */
 static bool is_locked(const struct inherited *inherited, struct fdtable *table, int fd)
@@ -149,12 +155,11 @@ static bool is_locked(const struct inherited *inherited, struct fdtable *table, 
     if (!fdtable_info(table, fd, &info) || info.flags & O_PATH || !fdtable_find_inode(table, fd, &info))
         return false;
     if (!info.ino) /* An unknown file of this mount could be a locked one. */
-        return process_mount_device(fdtable_pid(table), info.mount_id) == inherited->mount->device;
+        return is_on_mount(inherited, table, &info);
     const uint64_t ino = info.ino;
     size_t at = find_file(inherited, ino);
     return at < inherited->count && inherited->list[at].ino == ino && inherited->list[at].locked &&
-           process_mount_device(fdtable_pid(table), info.mount_id) == inherited->mount->device &&
-           !only_waits(inherited, ino, fdtable_pid(table));
+           is_on_mount(inherited, table, &info) && !only_waits(inherited, ino, fdtable_pid(table));
 }
 
 bool inherited_by(struct inherited *inherited, pid_t pid)
