@@ -336,13 +336,13 @@ static FILE *open_config(const char *path)
     return file;
 }
 
-/* Returns the whole file. The text is never freed, because the settings point into it. */
+/* Returns the whole file. The text is static, because the settings point into it. */
 static char *read_text(const char *path)
 {
+    static char text[LIMIT_CONFIG_BYTES + 2];
     FILE *file = open_config(path);
-    char *text = malloc(LIMIT_CONFIG_BYTES + 2);
-    size_t len = text ? fread(text, 1, LIMIT_CONFIG_BYTES + 1, file) : 0;
-    if (!text || ferror(file))
+    size_t len = fread(text, 1, LIMIT_CONFIG_BYTES + 1, file);
+    if (ferror(file))
         value_error("config", "%s: %s", path, strerror(errno));
     fclose(file);
     if (len > LIMIT_CONFIG_BYTES)
