@@ -61,14 +61,19 @@ continue_reload
 check "a program that was installed meanwhile does not become the supervisor" grep 'only the worker is new' "$WORK/asker"
 
 echo "# kills"
+count_reloads() { grep -c 'is reloaded' "$A.log"; }
+has_reloads_beyond() { (($(count_reloads) > $1)); }
 for kill in {check,drain,start,exec}:{ASKER,CANDIDATE} {check,drain}:OLD; do
     victim=${kill#*:} kept=all
     [[ $victim != OLD && $kill != exec:CANDIDATE ]] || kept=lock # That is the worker which serves.
     [[ $kept == all ]] || needs resent_calls || continue
     occupy
     begin_reload "$A" "${kill%:*}"
+    reloads=$(count_reloads)
     kill -9 "${!victim}"
     continue_reload 2>/dev/null
+    # The installed script must stay until then, because bash opens a script by name after the exec.
+    [[ $victim != ASKER ]] || check "$kill: the reload ends without its command" eventually has_reloads_beyond "$reloads"
     check "$kill: $kept is kept" has_survived $kept
     install_program "$PACT_BIN/pactfs"
     check "$kill: the next reload succeeds" reload "$A"
