@@ -38,7 +38,7 @@ lose_without_worker() {
 }
 
 # A process that may still work removes its directory at once.
-works() { mkdir -p "$a/$1" && PATIENCE=10 eventually test ! -e "$a/$1"; }
+works() { eventually mkdir "$a/$1" && eventually test ! -e "$a/$1"; }
 
 start_pactd
 start_mount "$a" -o session_timeout=3s
