@@ -48,6 +48,7 @@
     X(FAMILY, "the recent ancestries of processes")                                                                    \
     X(FDTABLES, "the descriptor tables of processes")                                                                  \
     X(CALLS, "the statistics of calls")                                                                                \
+    X(FILLS, "the replies that wait for the kernel's size")                                                            \
     X(PAGES, "the queue of pages that the kernel must drop")                                                           \
     X(EXPIRY, "the queue of names that the kernel must drop")                                                          \
     X(WRITEBACK, "the time of the next commit, and the alarms")                                                        \

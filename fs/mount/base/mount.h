@@ -46,6 +46,7 @@ struct mount {
     struct turns *turns;             /* calls that wait for the turn of an entry: turn_wait.h */
     struct cache *cache;             /* what the kernel may keep: cache.h */
     struct pages *pages;             /* drops of the kernel's cached pages: pages.h */
+    struct fills *fills;             /* replies that wait for the kernel's size: fills.h */
     struct unused *unused;           /* what nobody here uses: unused.h */
     struct read_ahead *read_ahead;
     struct templates *templates;       /* names with tokens, for a moment after the create: template.h */

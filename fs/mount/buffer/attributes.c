@@ -132,3 +132,13 @@ uint64_t written_kernel_size(struct written_file *file)
         needed = number_max(needed, data_size(file->committed.data));
     return needed && needed > data_size(generation_newest(file).data) ? needed : 0;
 }
+
+uint64_t written_size_to_tell(struct written_file *file)
+{
+    return number_max(written_kernel_size(file), data_size(generation_newest(file).data));
+}
+
+bool written_may_be_oversized(const struct descriptor *descriptor)
+{
+    return !descriptor->size_fits || written_file_facts(descriptor->file).has_older;
+}

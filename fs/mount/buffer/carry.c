@@ -186,6 +186,7 @@ struct descriptor *written_import_descriptor(struct written *written, struct wri
     struct descriptor *descriptor =
         written_open(written, file, owner, bookmark, &(struct open_mode){.writes = from->writes}, (struct author){0});
     COPY_DESCRIPTOR(descriptor, from);
+    descriptor->size_fits = false;
     *bookmark = from->bookmark;
     written->keepers += bookmark->size > 0;
     descriptor->kept = data_ref(kept);

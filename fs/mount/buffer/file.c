@@ -175,6 +175,7 @@ struct descriptor *written_open(struct written *written, struct written_file *fi
 {
     *bookmark = (struct bookmark){.creates = mode->creates};
     struct descriptor *descriptor = new_descriptor(written, file, owner, bookmark, mode);
+    descriptor->size_fits = !written_file_facts(file).has_older;
     if (mode->creates)
         begin_creation(written, descriptor, author);
     if (mode->unconfirmed)

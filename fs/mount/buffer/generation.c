@@ -124,9 +124,20 @@ void generation_refresh(struct written *written, struct written_file *file)
     }
 }
 
+void generation_doubt_size(struct written_file *file)
+{
+    struct descriptor *descriptor;
+    DL_FOREACH(file->descriptors, descriptor)
+    {
+        descriptor->size_fits = false;
+    }
+}
+
 void generation_commit(struct written *written, struct written_file *file, struct committed now, bool replaced)
 {
     const struct sight before = {file->committed.data, file->generation, file->committed.mtime_ns};
+    if (data_size(now.data) < data_size(before.data))
+        generation_doubt_size(file);
     file->committed = now;
     data_ref(now.data);
     if (replaced) {

@@ -72,6 +72,7 @@ struct descriptor {
     int32_t opener, newest_pid;
     bool reads, writes, unconfirmed;
     bool paged;            /* The kernel has filled pages through it, and may still use them. */
+    bool size_fits;        /* Since its open, the kernel has had no reason for a size beyond the content. */
     bool locks;            /* A lock was requested through it. */
     struct family *closer; /* Owned. Who closed it last while it had a lock and the mount had versions, or NULL. */
 

@@ -207,6 +207,8 @@ void pending_clear(struct written *written, struct pending_version *version)
 {
     const struct sight last = {data_ref(version->stage.view), version->generation, version->mtime_ns};
     const bool was_whole = pending_is_whole(version);
+    if (data_size(last.data) > data_size(version->file->committed.data))
+        generation_doubt_size(version->file);
     written->bytes -= version->stage.bytes;
     stage_clear(&version->stage);
     pending_end_truncation(version);

@@ -26,6 +26,8 @@ struct sight {
 struct sight generation_newest(struct written_file *file);
 /* Makes the readers of a generation fall behind, with the generation's last content. */
 void generation_end(struct written *written, struct written_file *file, struct sight last);
+/* Notes that the file gets shorter, while the kernel may keep the old size. */
+void generation_doubt_size(struct written_file *file);
 /* Sets the file's committed content. `replaced` begins a new generation. */
 void generation_commit(struct written *written, struct written_file *file, struct committed now, bool replaced);
 /* Shows the readers of the committed generation its newest content. */

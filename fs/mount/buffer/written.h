@@ -405,5 +405,9 @@ int written_fstat(struct written *written, struct descriptor *descriptor, struct
 uint64_t written_end(struct written *written, struct descriptor *descriptor, const struct family *family);
 /* Returns the size that the kernel should keep for the inode if that lies beyond the newest content, and else 0. */
 uint64_t written_kernel_size(struct written_file *file);
+/* Returns that size, or else the size of the newest content. */
+uint64_t written_size_to_tell(struct written_file *file);
+/* Returns whether the kernel's size may lie beyond the content that fills the descriptor's pages. */
+bool written_may_be_oversized(const struct descriptor *descriptor);
 
 #endif

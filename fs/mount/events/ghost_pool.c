@@ -30,10 +30,15 @@ struct execs *ghosts_execs(const struct ghosts *ghosts)
     return ghosts ? ghosts->execs : NULL;
 }
 
+static bool has_work(struct ghosts *ghosts)
+{
+    return ghosts->stat_fd >= 0 || ghost_queue_ready(ghosts->queue);
+}
+
 pthread_cond_t *ghosts_to_wake(struct ghosts *ghosts)
 {
     bool minded = ghosts->idle ? ghosts->minded : ghosts->watched;
-    if (!ghost_queue_ready(ghosts->queue) && (minded || !ghost_queue_due_ns(ghosts->queue)))
+    if (!has_work(ghosts) && (minded || !ghost_queue_due_ns(ghosts->queue)))
         return NULL;
     if (!ghosts->idle)
         return &ghosts->stuck;
@@ -206,6 +211,10 @@ static void *ghost_main(void *arg)
     bool able = ghosts_separate(ghosts);
     mutex_lock(&ghosts->lock);
     while (able && !ghosts->stopping) {
+        if (ghosts->stat_fd >= 0) {
+            ghost_perform_stat(thread);
+            continue;
+        }
         if (ghost_queue_due_ns(ghosts->queue))
             ghost_queue_pass_time(ghosts->queue, clock_ns());
         struct ghost_job *job = ghosts->pause == GHOSTS_PAUSED ? NULL : ghost_queue_take(ghosts->queue);
@@ -214,6 +223,7 @@ static void *ghost_main(void *arg)
         else if (!defer_if_barred(ghosts, job))
             perform(thread, job);
     }
+    ghosts->ended_threads++;
     thread->tid = 0;
     if (thread->left)
         atomic_store(thread->left, 0);
@@ -252,7 +262,7 @@ static struct timespec after_ms(uint64_t ms)
 
 static bool overloaded(struct ghosts *ghosts)
 {
-    return !ghosts->idle && (ghost_queue_ready(ghosts->queue) || ghost_queue_due_ns(ghosts->queue));
+    return !ghosts->idle && (has_work(ghosts) || ghost_queue_due_ns(ghosts->queue));
 }
 
 static uint64_t finished(const struct ghosts *ghosts)
@@ -329,7 +339,7 @@ static struct ghosts *ghosts_new(struct mount *mount)
     ghosts->execs = execs_new();
     ghosts->ids = id_map_new();
     ghosts->mountpoint = mem_text(mount->mountpoint);
-    ghosts->place = -1;
+    ghosts->place = ghosts->stat_fd = -1;
     ghosts->stop = eventfd(0, EFD_CLOEXEC);
     return ghosts;
 }

@@ -423,6 +423,15 @@ uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino)
     return size;
 }
 
+uint64_t files_size_to_tell(struct mount *mount, fuse_ino_t ino)
+{
+    files_lock(mount);
+    const struct file *file = files_find(mount, ino);
+    const uint64_t size = file ? written_size_to_tell(file->written) : UINT64_MAX;
+    files_unlock(mount);
+    return size;
+}
+
 bool files_show(struct mount *mount, fuse_ino_t ino, struct node_stat *stat)
 {
     files_lock(mount);

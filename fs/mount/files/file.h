@@ -95,6 +95,8 @@ bool files_is_unnamed(struct files *files, fuse_ino_t ino, struct data **last);
 
 /* Returns written_kernel_size, or 0 if the file is not open. */
 uint64_t files_kernel_size(struct mount *mount, fuse_ino_t ino);
+/* Returns the size that a lookup of an open file would give the kernel now, or UINT64_MAX if the file is not open. */
+uint64_t files_size_to_tell(struct mount *mount, fuse_ino_t ino);
 
 /* Applies to *stat what this host sees beyond the tree. Returns whether there is anything. */
 bool files_show(struct mount *mount, fuse_ino_t ino, struct node_stat *stat);

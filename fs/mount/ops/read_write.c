@@ -10,6 +10,7 @@
 #include "fs/mount/files/mappings.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/ops/common/fills.h"
 #include "fs/mount/ops/edit_request.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/processes/fence.h"
@@ -68,14 +69,15 @@ static int read_version(struct handle *handle, uint64_t offset, size_t len, stru
     return code;
 }
 
-/* Reads at most `len` bytes into *bytes, which the caller frees. With `pages` the bytes go into the page cache. */
-static int read_bytes(struct handle *handle, struct visit *visit, uint64_t offset, size_t len, bool pages,
+/* Reads at most `len` bytes into *bytes, which the caller frees. If they go into the page cache, `paged_size` is not
+ * NULL, and gets the size of the whole content. */
+static int read_bytes(struct handle *handle, struct visit *visit, uint64_t offset, size_t len, uint64_t *paged_size,
                       struct bytes *bytes)
 {
     struct data *data = NULL;
     *bytes = (struct bytes){0};
     int code = handle->orphaned ? ERR_SESSION_EXPIRED
-               : pages          ? page_version(handle, offset, len, visit, &data)
+               : paged_size     ? page_version(handle, offset, len, visit, &data)
                                 : read_version(handle, offset, len, visit, &data);
     if (data_is_absent(data)) /* A handle that has moved to another file may find it without its content. */
         code = ERR_IO;
@@ -84,6 +86,8 @@ static int read_bytes(struct handle *handle, struct visit *visit, uint64_t offse
         char *at = mem_alloc(len + 1);
         *bytes = (struct bytes){at, data_read(data, offset, at, len)};
     }
+    if (paged_size)
+        *paged_size = data_size(data);
     data_unref(data);
     return code;
 }
@@ -102,10 +106,16 @@ static void answer_read(fuse_req_t req, const struct read_request *asked)
     struct visit visit = files_visit(mount_of(req), fuse_req_ctx(req)->pid, true, asked->began_ms);
     struct handle *handle = handle_at(req, &asked->fi, asked->offset);
     struct bytes bytes;
+    uint64_t size = 0;
     if (!handle)
         return;
     /* Only read(2) carries a lock owner; reads that fill the page cache have none. */
-    const int code = read_bytes(handle, &visit, (uint64_t)asked->offset, asked->size, !asked->fi.lock_owner, &bytes);
+    const bool fills = !asked->fi.lock_owner;
+    const int code = read_bytes(handle, &visit, (uint64_t)asked->offset, asked->size, fills ? &size : NULL, &bytes);
+    if (code == ERR_OK && fills && bytes.len < asked->size) {
+        fills_reply_short(req, handle, size, bytes);
+        return;
+    }
     const fuse_ino_t ino = handle->ino;
     handle_unlock(handle);
     if (code == ERR_BUSY) {
@@ -250,7 +260,7 @@ void op_copy_file_range(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset, 
         return;
     }
     const int code =
-        read_bytes(from, &visit, (uint64_t)from_offset, (size_t)number_min(len, LIMIT_DATA_BYTES), false, &bytes);
+        read_bytes(from, &visit, (uint64_t)from_offset, (size_t)number_min(len, LIMIT_DATA_BYTES), NULL, &bytes);
     handle_unlock(from);
     struct edit_request request = {
         .fi = *to_fi, .edit = {EDIT_PUT, (uint64_t)to_offset, bytes}, .make = make_copied_write};

@@ -345,12 +345,17 @@ static bool follow_link(struct fdtable *table, int fd, struct statx *target)
            statx(table->links, name, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_TYPE | STATX_INO, target) == 0;
 }
 
+static bool is_inode(const struct statx *target, uint64_t ino, dev_t device)
+{
+    return target->stx_ino == ino && makedev(target->stx_dev_major, target->stx_dev_minor) == device;
+}
+
 enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, bool follows_link,
                           struct fdinfo *info)
 {
     struct statx target;
     const bool is_followed = follows_link && follow_link(table, fd, &target);
-    if (is_followed && (target.stx_ino != ino || makedev(target.stx_dev_major, target.stx_dev_minor) != device))
+    if (is_followed && !is_inode(&target, ino, device))
         return ANSWER_NO;
     if (!fdtable_info(table, fd, info))
         return ANSWER_NO;
@@ -362,6 +367,22 @@ enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t dev
     if (!info->ino)
         return its == device ? ANSWER_UNKNOWN : ANSWER_NO;
     return its ? answer_if(its == device) : ANSWER_UNKNOWN;
+}
+
+/* The process may use the number again at any time, so the opened file is checked too. */
+int fdtable_open_inode(struct fdtable *table, int fd, uint64_t ino, dev_t device)
+{
+    char name[16];
+    struct statx target;
+    if (!follow_link(table, fd, &target) || !is_inode(&target, ino, device))
+        return -1;
+    snprintf(name, sizeof name, "%d", fd);
+    const int opened = openat(table->links, name, O_PATH | O_CLOEXEC);
+    if (opened < 0 ||
+        (!statx(opened, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &target) && is_inode(&target, ino, device)))
+        return opened;
+    close(opened);
+    return -1;
 }
 
 bool fdtable_is_socket(struct fdtable *table, int fd)

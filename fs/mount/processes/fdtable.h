@@ -67,6 +67,8 @@ bool fdtable_find_inode(struct fdtable *table, int fd, struct fdinfo *info);
  * of fdtable_info and is never unknown, but the process must stay PROCESS_RUNS. */
 enum answer fdtable_is_on(struct fdtable *table, int fd, uint64_t ino, dev_t device, bool follows_link,
                           struct fdinfo *info);
+/* Opens the descriptor's file with O_PATH if that file is the inode. Returns -1 otherwise. It follows the link. */
+int fdtable_open_inode(struct fdtable *table, int fd, uint64_t ino, dev_t device);
 bool fdtable_is_socket(struct fdtable *table, int fd); /* It follows the link. */
 
 #endif

@@ -318,3 +318,21 @@ size_t inquire_readers(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t d
         find_duplicates(tid, *list, count);
     return end_reading(reading, ANSWER_NO) == ANSWER_UNKNOWN ? 0 : count;
 }
+
+int inquire_inode(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t device, int *number)
+{
+    if (!unseen_can_show(tid))
+        return -1;
+    struct reading reading = begin_reading(tables, tid);
+    int opened = -1;
+    if (phase_of(&reading, tid) == PROCESS_RUNS) {
+        if (*number != NO_NUMBER)
+            opened = fdtable_open_inode(reading.table, *number, ino, device);
+        if (opened < 0)
+            fdtable_seek(reading.table, 0);
+        while (opened < 0 && (*number = fdtable_next(reading.table)) >= 0)
+            opened = fdtable_open_inode(reading.table, *number, ino, device);
+    }
+    (void)end_reading(reading, answer_if(opened >= 0));
+    return opened;
+}

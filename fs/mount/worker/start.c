@@ -45,6 +45,7 @@
 #include "fs/mount/ops/close_to_open.h"
 #include "fs/mount/ops/commit/commit.h"
 #include "fs/mount/ops/commit/visits.h"
+#include "fs/mount/ops/common/fills.h"
 #include "fs/mount/ops/common/pause.h"
 #include "fs/mount/ops/common/rules.h"
 #include "fs/mount/ops/common/turn_wait.h"
@@ -380,6 +381,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
         .calls = calls_new(),
         .pasts = pasts_new(options->handover, &reach),
         .pages = pages_new(),
+        .fills = fills_new(mount),
         .unused = unused_new(),
         .read_ahead = read_ahead_new(),
         .files = files_new(mount, options->commit_ms),
@@ -510,6 +512,7 @@ void mount_stop(struct mount *mount)
         attach_unmount(mount->session, mount->mountpoint, mount->device);
     end_loop(serving);
     fence_at_stop(serving, is_unmounted);
+    fills_free(mount->fills);
     pasts_stop(mount->pasts);
     if (mount->locks)
         locks_stop(mount->locks);
