@@ -11,7 +11,7 @@
 
 #define REQUEST_RESENT   (1ull << 63)
 /* The kernel's numbers are even. This bit marks the tag of a request whose changes the kernel cannot tell from the
- * call. */
+ * call. The bit alone marks a request that comes from no call. */
 #define REQUEST_INDIRECT 1ull
 
 /* The requests that a previous worker had sent, with their results, and that worker's ghost threads. */

@@ -6,7 +6,6 @@
 #include "fs/mount/cache/inode_dentry.h"
 #include "fs/mount/cache/inode_path.h"
 #include "fs/mount/events/ghost_thread.h"
-#include "fs/mount/processes/owner.h"
 #include "fs/mount/versions/versions.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -31,7 +30,7 @@ static bool foreign(const struct mount *mount, const struct changes *changes, co
 {
     uint64_t session = mount->own_session;
     if (request_has_made(mount, changes))
-        return change->kind == CHANGE_DATA || owners_removed(mount, changes->zxid);
+        return change->kind == CHANGE_DATA;
     return !change->unborn || change->birth || (change->unborn_of == session && change->kind != CHANGE_CREATE);
 }
 
@@ -40,7 +39,7 @@ static bool foreign(const struct mount *mount, const struct changes *changes, co
  * file is not such a call. */
 static bool overtakes(const struct mount *mount, const struct changes *changes, const struct change *change)
 {
-    bool own = request_has_made(mount, changes) && !owners_removed(mount, changes->zxid);
+    bool own = request_has_made(mount, changes);
     return own && ((change->kind == CHANGE_CREATE && !change->birth) || change->kind == CHANGE_DELETE ||
                    change->kind == CHANGE_RENAME);
 }

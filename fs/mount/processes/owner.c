@@ -243,14 +243,16 @@ static void finish_removal(void *arg, const struct result *result)
     free(removal);
 }
 
+/* No call of the kernel stands behind a removal. The tag says so to whichever worker announces the result. */
 static void submit_removal(struct mount *mount, struct removal *removal)
 {
+    const struct client_terms terms = {.tag = REQUEST_INDIRECT};
     struct request *ops = mem_array(removal->count, sizeof *ops);
     for (size_t i = 0; i < removal->count; i++)
         ops[i] = owners_removal_request(mount, removal->ids[i]);
     struct request multi = {.kind = OP_MULTI, .multi = {ops, removal->count}};
     removal->mount = mount;
-    client_submit(mount->client, removal->count == 1 ? &ops[0] : &multi, finish_removal, removal);
+    client_submit_on(mount->client, removal->count == 1 ? &ops[0] : &multi, &terms, finish_removal, removal);
     free(ops);
 }
 

@@ -56,7 +56,8 @@ static void announce_held(struct backlog *backlog, struct ghosts *ghosts)
     ghosts_begin(ghosts);
 }
 
-/* A difference has no records, and the removal of a dead owner's node is recognised only at its own time. */
+/* A difference has no records. The removal of a dead owner's node is recognised by its tag, which later requests
+ * replace. */
 static bool must_hold(const struct backlog *backlog, const struct mount *mount, const struct changes *changes)
 {
     return atomic_load(&backlog->is_held) && !changes->is_difference && backlog->records.len < LIMIT_MISSED_BYTES &&

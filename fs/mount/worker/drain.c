@@ -173,7 +173,7 @@ static bool come_to_rest(struct serving *serving, uint64_t until_ms)
     while (!try_rest(serving, until_ms))
         if (locks_expect_restart(mount->locks) || !doze_before(until_ms))
             return false;
-    /* The next worker would take the removal of a dead owner's node for a local call, which needs no event. */
+    /* The removal of a dead owner's node needs an event, but later requests may have replaced its tag by now. */
     return !ghosts_work(mount->ghosts) || !owners_removed_after(mount, atomic_load(&mount->handover->announced));
 }
 
