@@ -203,6 +203,16 @@ void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, bo
     mutex_unlock(&pages->lock);
 }
 
+bool pages_are_changing(struct pages *pages, fuse_ino_t ino)
+{
+    const struct drop *drop;
+    mutex_lock(&pages->lock);
+    DL_SEARCH_SCALAR(pages->drops, drop, ino, ino);
+    const bool are_changing = drop || is_truncating(pages, ino);
+    mutex_unlock(&pages->lock);
+    return are_changing;
+}
+
 /* --- truncations --- */
 
 void pages_note_request(struct pages *pages, const void *request, size_t len)

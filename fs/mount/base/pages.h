@@ -28,6 +28,9 @@ void pages_free(struct pages *pages);
  * page. */
 void pages_drop(const struct mount *mount, fuse_ino_t ino, fuse_ino_t nodeid, bool has_alias, struct last_byte last);
 
+/* Returns whether a drop or a truncation of the inode is under way. Both wait for the inode's locked pages. */
+bool pages_are_changing(struct pages *pages, fuse_ino_t ino);
+
 /* These two follow the truncations. Call the first with each request of the kernel, as it was read, and the second with
  * the number of each reply, before it is written. */
 void pages_note_request(struct pages *pages, const void *request, size_t len);

@@ -319,20 +319,26 @@ size_t inquire_readers(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t d
     return end_reading(reading, ANSWER_NO) == ANSWER_UNKNOWN ? 0 : count;
 }
 
-int inquire_inode(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t device, int *number)
+static int open_inode(struct fdtable *table, uint64_t ino, dev_t device, int number)
+{
+    int opened = number == NO_NUMBER ? -1 : fdtable_open_inode(table, number, ino, device);
+    if (opened < 0)
+        fdtable_seek(table, 0);
+    for (unsigned looked = 0; opened < 0 && looked < LIMIT_LOOKED_FILES; looked++) {
+        const int fd = fdtable_next(table);
+        if (fd < 0)
+            break;
+        opened = fdtable_open_inode(table, fd, ino, device);
+    }
+    return opened;
+}
+
+int inquire_inode(struct fdtables *tables, pid_t tid, uint64_t ino, dev_t device, int number)
 {
     if (!unseen_can_show(tid))
         return -1;
     struct reading reading = begin_reading(tables, tid);
-    int opened = -1;
-    if (phase_of(&reading, tid) == PROCESS_RUNS) {
-        if (*number != NO_NUMBER)
-            opened = fdtable_open_inode(reading.table, *number, ino, device);
-        if (opened < 0)
-            fdtable_seek(reading.table, 0);
-        while (opened < 0 && (*number = fdtable_next(reading.table)) >= 0)
-            opened = fdtable_open_inode(reading.table, *number, ino, device);
-    }
+    const int opened = phase_of(&reading, tid) == PROCESS_RUNS ? open_inode(reading.table, ino, device, number) : -1;
     (void)end_reading(reading, answer_if(opened >= 0));
     return opened;
 }

@@ -1,15 +1,15 @@
-"""shortened_copies.py HERE THERE COPIER POLLER ROUNDS [FILES] - copies files by sendfile(2) after another host has shortened them.
+"""shortened_copies.py CASE HERE THERE ARGUMENT... - reads the kernel's pages of files that another host has shortened.
 
-HERE and THERE are one directory on two hosts. Each of FILES processes has its own file. A descriptor of the old version stays open,
-and a further process polls the attributes without a pause. No copy overlaps a change, so each copy must be the new content.
-
-COPIER: `same` copies twice through one descriptor, `new` opens the file for the copy, and `link` opens a hard link for it.
-        `writable` opens the file for writing before the change.
-POLLER: `path` calls stat(2), and `old` calls fstat(2) on a descriptor of the old version."""
+HERE and THERE are one directory on two hosts. CASE names one of the last three functions."""
 import contextlib
+import mmap
 import multiprocessing
 import os
+import signal
 import sys
+import threading
+import time
+from pathlib import Path
 
 SIZES = [(100, 60), (50_000, 20_000), (9000, 8192), (300_000, 200_000)]
 
@@ -28,6 +28,13 @@ def opened(path, flags=os.O_RDONLY):
         yield fd
     finally:
         os.close(fd)
+
+
+def await_session(mount, line):
+    deadline = time.monotonic() + 60
+    while line not in Path(f'{mount}/.pact/session').read_text().splitlines():
+        assert time.monotonic() < deadline, f'the session never shows {line}'
+        time.sleep(0.005)
 
 
 def copy(fd):
@@ -86,7 +93,14 @@ def copy_rounds(here, there, copier, poller, rounds):
             sys.exit(f'round {number}: {len(got)} bytes with {got.count(0)} zeros instead of {new_size} bytes')
 
 
-def main(here, there, copier, poller, rounds, files='1'):
+def exact(here, there, copier, poller, rounds, files='1'):
+    """Copies while a descriptor of the old version is open, and a further process polls the attributes without a pause.
+
+    No copy overlaps a change, so each copy must be the new content. Each of `files` processes has its own file.
+
+    copier: `same` copies twice through one descriptor, `new` opens the file for the copy, and `link` opens a hard link for it.
+            `writable` opens the file for writing before the change.
+    poller: `path` calls stat(2), and `old` calls fstat(2) on a descriptor of the old version."""
     multiprocessing.set_start_method('fork')
     names = [f'{os.getpid()}-{number}' for number in range(int(files))]
     copiers = [multiprocessing.Process(target=copy_rounds, args=(f'{here}/{name}', f'{there}/{name}', copier, poller, int(rounds)))
@@ -98,4 +112,31 @@ def main(here, there, copier, poller, rounds, files='1'):
     sys.exit(any(process.exitcode for process in copiers))
 
 
-main(*sys.argv[1:])
+def truncating(here, there, replica):
+    """Copies while a truncation waits for the stopped replica. The kernel takes no size in that time."""
+    path = f'{here}/truncating'
+    put(path, f'{there}/truncating', b'o' * 50_000)
+    with opened(path, os.O_RDWR) as fd, opened(path) as old:
+        os.read(old, 10)
+        put(path, f'{there}/truncating', b'n' * 20_000)
+        os.kill(int(replica), signal.SIGSTOP)
+        try:
+            threading.Thread(target=os.truncate, args=(path, 30_000)).start()
+            await_session(here, 'in_flight 1')
+            assert copy(fd).startswith(b'n' * 20_000)
+        finally:
+            os.kill(int(replica), signal.SIGCONT)
+
+
+def faulting(here, there):
+    """Touches the last page of a private mapping, and then a changed page beyond the end. SIGBUS would end this process."""
+    path = f'{here}/mapped'
+    put(path, f'{there}/mapped', b'o' * 200_000)
+    with opened(path) as fd, mmap.mmap(fd, 0, mmap.MAP_PRIVATE) as mapping:
+        mapping[199_000] = ord('p')
+        put(path, f'{there}/mapped', b'n' * 20_000)
+        await_session(here, 'events_pending 0')
+        assert mapping[19_999] == ord('n') and mapping[199_000] == ord('p')
+
+
+{'exact': exact, 'truncating': truncating, 'faulting': faulting}[sys.argv[1]](*sys.argv[2:])

@@ -1,12 +1,14 @@
 #include "fs/mount/ops/common/fills.h"
 
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
 
 #include "fs/mount/base/log.h"
+#include "fs/mount/base/pages.h"
 #include "fs/mount/events/ghost.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -14,8 +16,7 @@
 
 enum {
     LOOK_NS = 100 * 1000, /* The kernel reports no change of its size, so the thread looks at this interval. */
-    WAIT_MS = 1000,       /* The client thread may be waiting for the fill's pages, so the wait must end. */
-    WARN_AGAIN_MS = 10000,
+    WAIT_MS = 1000,
 };
 
 /* Each belongs to a request that waits in the kernel. */
@@ -39,15 +40,16 @@ struct fills {
     struct fill *arrived; /* The thread has not taken these yet. */
 };
 
-/* Returns whether the kernel's size is too large, and a stat(2) would correct it. No request comes from this look. */
-static bool is_oversized(struct mount *mount, const struct fill *fill)
+/* Returns whether the kernel's size is too large, and a stat(2) would correct it. No request comes from this look.
+ * A fill that meets a further change does not wait: its copy cannot be whole, and the client thread would wait too. */
+static bool must_wait(struct mount *mount, const struct fill *fill)
 {
     struct statx kernel;
     return fill->fd >= 0 && !statx(fill->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &kernel) &&
-           kernel.stx_size > fill->size && files_size_to_tell(mount, fill->ino) <= fill->size;
+           kernel.stx_size > fill->size && files_size_to_tell(mount, fill->ino) <= fill->size &&
+           !pages_are_changing(mount->pages, fill->ino);
 }
 
-/* The descriptor is closed first, because the caller may unmount as soon as it has the reply. */
 static void answer(struct fill *fill)
 {
     if (fill->fd >= 0)
@@ -60,11 +62,9 @@ static void answer(struct fill *fill)
 /* The short reply alone is enough in most cases, and an error would kill a process that maps the file. */
 static void give_up(struct fill *fill)
 {
-    static _Atomic uint64_t quiet_until_ms;
-    if (clock_ms() >= quiet_until_ms) {
-        quiet_until_ms = clock_ms() + WARN_AGAIN_MS;
+    static atomic_flag has_warned = ATOMIC_FLAG_INIT;
+    if (!atomic_flag_test_and_set(&has_warned))
         log_line("the kernel has not taken the size of a shortened file, so sendfile(2) may pad a copy with zeros");
-    }
     answer(fill);
 }
 
@@ -76,7 +76,7 @@ static struct fill *answer_ready(struct mount *mount, struct fill *waiting, bool
     struct fill *fill, *next, *left = NULL;
     DL_FOREACH_SAFE(waiting, fill, next)
     {
-        if (!is_oversized(mount, fill))
+        if (!must_wait(mount, fill))
             answer(fill);
         else if (stops || clock_ms() >= fill->until_ms)
             give_up(fill);
@@ -161,18 +161,18 @@ static bool hand_over(struct fills *fills, struct fill *fill)
     return runs;
 }
 
-/* Returns -1 if the kernel's size cannot be too large, or if the caller has no descriptor, as after mmap(2). */
+/* Returns -1 if the kernel's size cannot be too large. So it does for a page fault, because zeros are right there, and
+ * the stat(2) would remove the private pages beyond the end. */
 static int open_if_in_doubt(struct handle *handle, pid_t tid)
 {
     struct mount *mount = handle->mount;
     files_lock(mount);
     const bool is_in_doubt = written_may_be_oversized(handle->descriptor);
-    if (handle->copier_number == NO_NUMBER)
-        handle->copier_number = handle->number;
+    int number = handle->number;
     files_unlock(mount);
-    if (!is_in_doubt || !handle_has_data(handle) || handle->opened)
+    if (!is_in_doubt || !handle_has_data(handle) || handle->opened || inquire_faults(tid, &number) == ANSWER_YES)
         return -1;
-    return inquire_inode(mount->fdtables, tid, handle->ino, mount->device, &handle->copier_number);
+    return inquire_inode(mount->fdtables, tid, handle->ino, mount->device, number);
 }
 
 void fills_reply_short(fuse_req_t req, struct handle *handle, uint64_t size, struct bytes bytes)
@@ -183,7 +183,7 @@ void fills_reply_short(fuse_req_t req, struct handle *handle, uint64_t size, str
     fill->fd = open_if_in_doubt(handle, fuse_req_ctx(req)->pid);
     fill->until_ms = clock_ms() + WAIT_MS;
     handle_unlock(handle);
-    if (!is_oversized(mount, fill))
+    if (!must_wait(mount, fill))
         answer(fill);
     else if (!hand_over(mount->fills, fill))
         give_up(fill);
