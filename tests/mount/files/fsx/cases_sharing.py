@@ -234,6 +234,19 @@ def overtaken(scene, place, age):
     scene.expect_committed('f', b'short')
 
 
+@case(11, 'an fallocate within the file does not count as the first write')
+def overtaken_after_fallocate(scene):
+    scene.plant('f')
+    writer, fd = scene.writing('f', None)
+    other, other_fd = scene.writing('f', OLD, O_RDWR)
+    writer(os.posix_fallocate, fd, 0, len(OLD))
+    other(os.close, other_fd)
+    scene.overwrite('f', NEW, 'here')
+    writer(os.write, fd, b'short')
+    writer(os.close, fd)
+    scene.expect_committed('f', b'short')
+
+
 @case(11, 'the first write leaves the lines that {place} has appended after its own truncation', local=True, place=PLACES)
 def rotated(scene, place):
     scene.plant('f')

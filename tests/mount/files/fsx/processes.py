@@ -23,7 +23,7 @@ ACTORS = range(3)
 SHAPES = 'siblings', 'workers', 'daemon', 'threads'
 LOCKS, NAME_LOCKS = ('flock', 'fcntl', 'OFD'), ('mkdir', 'O_EXCL', 'link')
 TURNS = ('pipe', 'outside') * 3 + LOCKS + NAME_LOCKS
-CROWD, LATE_S = 300, 10
+CROWD, LATE_S, FIRST_SIZE = 300, 10, 16
 
 
 class Calls:
@@ -133,10 +133,11 @@ class Script:
     - A read-only descriptor keeps its version until it moves on. Its results in between are not compared.
     - A kill undoes the killed process's own writes. So a victim that has written syncs first.
     - The first write after O_TRUNC replaces a rewrite that another process has finished. So that writer truncates again.
+      An fallocate within the file changes nothing, and is no write.
     - Other hosts do not see a bare O_TRUNC. With two hosts, a write therefore follows it."""
 
     def __init__(self, cast, steps):
-        self.cast, self.calls, self.excused, self.unsynced = cast, [], set(), set()
+        self.cast, self.calls, self.excused, self.unsynced, self.size = cast, [], set(), set(), FIRST_SIZE
         self.opens = {actor: Open(O_RDWR) for actor in ACTORS} if cast.shape == 'daemon' else {}
         for actor, kind, *arguments in steps:
             if self.is_possible(actor, kind):
@@ -176,9 +177,18 @@ class Script:
             its.stale |= its.flags == O_RDONLY and (empties or its.read_start)
         self.move_on(actor)
 
+    def size_after(self, own, kind, arguments):
+        if kind == 'pwrite' and own.flags & O_APPEND:
+            return self.size + arguments[1]
+        if kind in ('pwrite', 'fallocate'):
+            return max(self.size, sum(arguments[-2:]))
+        if kind in ('ftruncate', 'echo'):
+            return arguments[-1]
+        return 0 if kind == 'open' and own.silent else self.size
+
     def add(self, actor, kind, *arguments):
         own = self.opens.get(actor)
-        changes = kind in ('pwrite', 'ftruncate', 'fallocate')
+        changes = kind in ('pwrite', 'ftruncate') or (kind == 'fallocate' and sum(arguments) > self.size)
         if changes and own.silent:
             own.silent = False
             if own.overtaken:
@@ -202,6 +212,7 @@ class Script:
         if kind in ('close', 'kill'):
             self.opens.pop(actor, None)
             self.unsynced.discard(actor)
+        self.size = self.size_after(own, kind, arguments)
         self.calls.append((actor, kind, *arguments))
 
 
@@ -210,7 +221,7 @@ class Stage:
 
     def __init__(self, cast, here, there):
         self.cast, self.directories, self.processes = cast, (here, here, there if cast.remote else here), {}
-        calls.put(f'{here}/f', calls.pattern(0, 16))
+        calls.put(f'{here}/f', calls.pattern(0, FIRST_SIZE))
         calls.put(f'{here}/lock', b'')
         calls.catch_up(os.path.dirname(there))
         founder = Process() if cast.shape == 'daemon' else None
