@@ -182,8 +182,8 @@ echo "# a file that is written again and again"
 echo x >"$B/again"
 kept() { [[ $(asked "$B" stat "$B/again") == 0 ]]; }
 [[ ! $names_kept ]] || eventually kept || fail "its name is not kept"
-# Announcing MODIFY here, every 2 ms, makes the kernel ask anew; so does a second's passing.
-[[ ! $names_kept ]] || check "most times without asking for its attributes" python3 -c 'import os, sys
+# The announcement of MODIFY makes the kernel ask again. So the writes must follow each other within GHOST_REST_MS.
+[[ ! $names_kept ]] || timed check "most times without asking for its attributes" python3 -c 'import os, sys
 def asked():
     calls = dict(line.split() for line in open(sys.argv[2]))
     return sum(int(calls.get(kind, 0)) for kind in ("lookup", "getattr"))
