@@ -38,7 +38,7 @@ bool kernel_prune(const struct mount *mount, uint64_t *nodeids, size_t count)
     struct iovec parts[] = {{&head, sizeof head}, {.iov_len = count * sizeof *nodeids}};
     parts[1].iov_base = nodeids;
     head.header.len = (uint32_t)(parts[0].iov_len + parts[1].iov_len);
-    return writev(fuse_session_fd(mount->session), parts, 2) >= 0 || errno != EINVAL;
+    return writev(mount->fuse_fd, parts, 2) >= 0 || errno != EINVAL;
 }
 
 static bool shows_descriptor_inodes(int device)
@@ -84,7 +84,7 @@ struct kernel_lacks kernel_lacks(const struct mount *mount)
         const char *name;
         bool is_there;
     } features[] = {
-        {"descriptor_inodes", shows_descriptor_inodes(fuse_session_fd(mount->session))},
+        {"descriptor_inodes", shows_descriptor_inodes(mount->fuse_fd)},
         {"nosymfollow", knows_flag(fsmount(-1, 0, MOUNT_ATTR_NOSYMFOLLOW))},
         {"unlinking_renames", kernel_unlinks_replaced(mount)},
         {"tmpfile", init.minor >= PROTOCOL_WITH_TMPFILE},

@@ -28,6 +28,7 @@ struct mount {
     struct resumed *resumed;   /* The calls of the previous worker, or NULL if there was none. */
     /* The client thread runs already when `session` and `root` are set. */
     struct fuse_session *_Atomic session;
+    int fuse_fd; /* The descriptor of /dev/fuse, or -1 if nothing is mounted. A new worker has it before `session`. */
     const char *mountpoint;
     _Atomic uint64_t root; /* the znode that is the mount's root: 1, or that of root=/sub */
     _Atomic uint64_t own_session;

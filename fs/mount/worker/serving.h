@@ -26,7 +26,6 @@ struct serving {
     struct saved_file *saved_file; /* These two are NULL without cache=FILE. */
     struct saver *saver;
     bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */
-    int device;           /* The descriptor of /dev/fuse, or -1 if nothing is mounted. */
     bool looping;
     _Atomic bool has_left_loop;
     struct early *early;        /* NULL unless the mount was served before the tree had arrived. */

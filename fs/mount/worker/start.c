@@ -141,9 +141,9 @@ static ssize_t receive_request(int fd, void *at, size_t len, void *userdata)
 /* From here on the kernel's calls wait for us. */
 static int attach_mount(struct serving *serving, char *text, size_t text_len)
 {
-    if (serving->device < 0)
-        serving->device = serving->options->attach();
-    if (serving->device >= 0)
+    if (serving->mount.fuse_fd < 0)
+        serving->mount.fuse_fd = serving->options->attach();
+    if (serving->mount.fuse_fd >= 0)
         return ERR_OK;
     return error_say(ERR_IO, text, text_len, "cannot mount at %s", serving->options->mountpoint);
 }
@@ -156,14 +156,14 @@ static int open_session(struct serving *serving, char *text, size_t text_len)
     if (code != ERR_OK)
         return code;
     struct fuse_session *session = attach_session(serving->options, mount);
-    if (session && attach_mounted(session, serving->device)) {
+    if (session && attach_mounted(session, mount->fuse_fd)) {
         fuse_session_destroy(session);
         session = NULL;
     }
     if (!session)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s", mount->mountpoint);
     readers_init(&serving->readers);
-    int error = -fuse_session_custom_io(session, &io, serving->device);
+    int error = -fuse_session_custom_io(session, &io, mount->fuse_fd);
     mount->session = session;
     if (error)
         return error_say(ERR_IO, text, text_len, "cannot serve the mount at %s: %s", mount->mountpoint,
@@ -375,6 +375,7 @@ static bool make_parts(struct mount *mount, const struct mount_options *options)
                                          .key_file = options->key_file,
                                          .op_timeout_ms = options->op_timeout_ms};
     *mount = (struct mount){
+        .fuse_fd = options->device,
         .mountpoint = options->mountpoint,
         .handover = options->handover,
         .inodes = inodes_new(options->handover),
@@ -442,7 +443,6 @@ int mount_start(const struct mount_options *options, struct mount **mount, char 
     struct serving *serving = mem_new(sizeof *serving);
     const uint64_t began_ns = clock_ns();
     serving->options = options;
-    serving->device = options->device;
     serving->in_use = options->in_use;
     serving->inflow = inflow_new(&serving->mount);
     int code = make_parts(&serving->mount, options) ? ERR_OK : ERR_TOO_MANY;
