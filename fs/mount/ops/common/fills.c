@@ -50,7 +50,7 @@ static bool must_wait(struct mount *mount, const struct fill *fill)
            !pages_are_changing(mount->pages, fill->ino);
 }
 
-static void answer(struct fill *fill)
+static void send_fill(struct fill *fill)
 {
     if (fill->fd >= 0)
         close(fill->fd);
@@ -60,12 +60,12 @@ static void answer(struct fill *fill)
 }
 
 /* The short reply alone is enough in most cases, and an error would kill a process that maps the file. */
-static void give_up(struct fill *fill)
+static void send_with_warning(struct fill *fill)
 {
     static atomic_flag has_warned = ATOMIC_FLAG_INIT;
     if (!atomic_flag_test_and_set(&has_warned))
         log_line("the kernel has not taken the size of a shortened file, so sendfile(2) may pad a copy with zeros");
-    answer(fill);
+    send_fill(fill);
 }
 
 /* --- the thread --- */
@@ -77,9 +77,9 @@ static struct fill *answer_ready(struct mount *mount, struct fill *waiting, bool
     DL_FOREACH_SAFE(waiting, fill, next)
     {
         if (!must_wait(mount, fill))
-            answer(fill);
+            send_fill(fill);
         else if (stops || clock_ms() >= fill->until_ms)
-            give_up(fill);
+            send_with_warning(fill);
         else
             DL_APPEND(left, fill);
     }
@@ -97,7 +97,7 @@ static struct fill *ask_for_next(struct mount *mount, struct fill *waiting)
     if (code == ERR_OK)
         DL_APPEND(waiting, first);
     else
-        give_up(first);
+        send_with_warning(first);
     return waiting;
 }
 
@@ -184,7 +184,7 @@ void fills_reply_short(fuse_req_t req, struct handle *handle, uint64_t size, str
     fill->until_ms = clock_ms() + WAIT_MS;
     handle_unlock(handle);
     if (!must_wait(mount, fill))
-        answer(fill);
+        send_fill(fill);
     else if (!hand_over(mount->fills, fill))
-        give_up(fill);
+        send_with_warning(fill);
 }
