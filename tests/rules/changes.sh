@@ -18,6 +18,9 @@ while read -r pattern; do
 done < <(sed -n 's/^# Also after a change of: //p' "$top"/tests/mount/*/*.sh)
 [[ $(runs tests/mount/ensemble/fleet.sh) == mount.fleet ]] || fault "a costly test does not run after its own change"
 [[ $(runs .package/prepare-host) == 'mount.archive mount.archive_cluster' ]] || fault "a costly test ignores its pattern"
+# A revision that has passed already has no changed files.
+: >"$scratch/nothing"
+"$top/tests/lint" format "$scratch/nothing" || fault "the format check fails for an empty change"
 
 unset PACT_BASE
 export XDG_CACHE_HOME=$scratch/cache GIT_CONFIG_GLOBAL=/dev/null
