@@ -9,5 +9,7 @@
 . "$(dirname "$0")/../install/package.common"
 prepare_guest bullseye
 check "the package is made outside the slow guest" make_package "$GUEST"
+# mount.chart finds Helm in build/, and says so if Helm is missing.
+"$(dirname "$0")/../support/install_helm" >/dev/null
 check_guest "${1:-^(mount|legacy)[.]}" PACT_PACKAGE="$(echo "$GUEST"/*.deb)"
 finish
