@@ -162,7 +162,7 @@ static bool hand_over(struct fills *fills, struct fill *fill)
 }
 
 /* Returns -1 if the kernel's size cannot be too large. So it does for a page fault, because zeros are right there, and
- * the stat(2) would remove the private pages beyond the end. */
+ * the stat(2) would remove the private pages beyond the end. Readahead is not exempt, because a copy may follow. */
 static int open_if_in_doubt(struct handle *handle, pid_t tid)
 {
     struct mount *mount = handle->mount;
