@@ -1,14 +1,16 @@
 /* versions - readers that loop over a file of 900 KiB while it is replaced many times: each
  * reading from start to end must give one version whole. For versions.sh.
  *
- *   versions read FILE STOP   reads until STOP exists: every byte of a version is the same number; exit 1 on a mix, a
- *                             short or an empty file. Prints how many readings, and of how many versions
+ *   versions read FILE STOP   reads until STOP exists, and then once more. Every byte of a version is the same number;
+ *                             exit 1 on a mix, a short or an empty file. Prints "begun: " after the first reading, and
+ *                             at the end how many readings, and of how many versions.
  *                             With REMOTE_RENAMES, an open is repeated after ESTALE, as errors.md says for a large
  *                             file that another host has replaced twice.
  *   versions write FILE ROUNDS HOW   replaces it so many times: HOW is `truncate` (open O_TRUNC, write, close),
  *                             `over` (write over it), or `rename` (write beside, rename over) */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,10 +54,12 @@ static int reader(const char *path, const char *stop)
 {
     long readings = 0, versions = 0;
     int number = 0, last = -1;
-    while (access(stop, F_OK)) {
+    for (bool is_last = false; !is_last;) {
+        is_last = access(stop, F_OK) == 0;
         if (read_once(path, &number))
             return 1;
-        readings++;
+        if (readings++ == 0 && dprintf(STDOUT_FILENO, "begun: ") < 0)
+            return 1;
         versions += number != last;
         last = number;
     }

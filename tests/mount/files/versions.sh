@@ -13,7 +13,7 @@ start_mount "$WORK/b" -o commit=1h
 versions=$PACT_TESTS/versions
 
 for how in truncate over rename; do
-    rm -f "$WORK/stop"
+    rm -f "$WORK"/{stop,here,there}
     "$versions" write "$WORK/a/file" 1 "$how" || fail "the first version"
     sync "$WORK/b"
     "$versions" read "$WORK/a/file" "$WORK/stop" >"$WORK/here" 2>&1 &
@@ -22,6 +22,8 @@ for how in truncate over rename; do
     [[ $how != rename ]] || renames=(REMOTE_RENAMES=1)
     env "${renames[@]}" "$versions" read "$WORK/b/file" "$WORK/stop" >"$WORK/there" 2>&1 &
     there=$!
+    # A reader that starts late would see only the last version.
+    for place in here there; do eventually test -s "$WORK/$place" || fail "$how: the reader $place does not begin"; done
     count=$rounds
     [[ $how == truncate ]] || count=$((rounds / 5))
     "$versions" write "$WORK/a/file" "$count" "$how" || fail "$how: the writer failed"
