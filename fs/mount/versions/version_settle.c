@@ -5,6 +5,7 @@
  * unread until the client thread is at rest. In these cases the client thread goes on, and the names are *overdue*. It
  * invalidates the attributes of their directories first, which takes no lock. With default_permissions each path
  * through such a directory then asks for the attributes, and that request waits in place of the client thread.
+ * Without default_permissions, only a sync of .pact waits.
  *
  * Invariants
  * 1. The list of LEAVING entries is in the order of their tickets.

@@ -24,8 +24,8 @@ void versions_end_hold(struct versions *versions);
  * lock, and returns false if `versions` is NULL. */
 bool versions_are_overdue(const struct versions *versions);
 
-/* Returns until when the GETATTR of a directory has to wait for overdue names. The event `names_expired` can end that
- * earlier. *ticket begins as 0, and keeps later names from prolonging the caller's wait. */
+/* Returns until when a call has to wait for overdue names. The event `names_expired` can end that earlier. *ticket
+ * begins as 0, and keeps later names from prolonging the caller's wait. */
 uint64_t versions_overdue_until_ms(struct versions *versions, uint64_t *ticket);
 
 #endif

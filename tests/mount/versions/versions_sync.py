@@ -52,12 +52,12 @@ def rewrite_linked(text):
 
 
 def sync_always():
-    directory = os.open(SYNCED, os.O_RDONLY)
+    directory = os.open(THERE, os.O_RDONLY)
     while not is_over:
         os.fsync(directory)
 
 
-# Each case has its change, the names that must show the change, and the number of other threads that sync meanwhile.
+# Each case has its change, the names that must show the change, and the number of threads that sync the root meanwhile.
 change, names, syncers = {'rewrite': (rewrite, ['file'], 0), 'many': (rewrite_many, ['below/file'] + MANY[::-1], 0),
                           'replace': (replace, ['file'], 0), 'symlink': (switch_symlink, ['symlink'], 0),
                           'directory': (replace_directory, ['below/file'], 0),

@@ -45,6 +45,7 @@ chown -R 65534 "$A"
 mount_as_user "127.0.0.1:$port"
 as=("${user[@]}")
 check "a sync of .pact locks no directory of the tree" plays rewrite "$B/.pact"
+check "it waits for the names whose invalidation another sync has held up" plays crowd "$B/.pact"
 freeze $RELAY
 echo late >"$A/file"
 "${user[@]}" sync "$B" &

@@ -252,7 +252,7 @@ static void get_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
     }
 }
 
-/* A GETATTR that waits until the kernel has dropped the overdue names. */
+/* A call that waits until the kernel has dropped the overdue names. */
 struct settle_wait {
     struct parked parked;
     uint64_t ticket;
@@ -263,25 +263,25 @@ static uint64_t unsettled_until_ms(struct parked *parked)
     return versions_overdue_until_ms(parked->call->mount->versions, &((struct settle_wait *)parked)->ticket);
 }
 
-static void get_settled_attr(struct call *call)
-{
-    get_unversioned_attr(call->req, call->ino);
-}
-
-static void get_attr_once_settled(fuse_req_t req, fuse_ino_t ino)
+/* Parks the request if names are overdue, and runs `again` afterwards. Returns false if the caller may go on. */
+static bool park_until_settled(fuse_req_t req, fuse_ino_t ino, void (*again)(struct call *call))
 {
     struct mount *mount = mount_of(req);
     struct settle_wait wait = {.parked = {.blocked_until_ms = unsettled_until_ms,
                                           .event = &mount->names_expired,
                                           .deadline_ms = UINT64_MAX,
                                           .stop_code = ERR_UNREACHABLE}};
-    if (versions_overdue_until_ms(mount->versions, &wait.ticket) <= clock_ms()) {
-        get_unversioned_attr(req, ino);
-        return;
-    }
-    wait.parked.call = call_new_resuming(req, get_settled_attr);
+    if (versions_overdue_until_ms(mount->versions, &wait.ticket) <= clock_ms())
+        return false;
+    wait.parked.call = call_new_resuming(req, again);
     wait.parked.call->ino = ino;
     park(&wait.parked, sizeof wait);
+    return true;
+}
+
+static void get_settled_attr(struct call *call)
+{
+    get_unversioned_attr(call->req, call->ino);
 }
 
 static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -294,8 +294,8 @@ static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *
         version_getattr(req, ino);
     } else if (is_ghost || control_is(ino) || past_is(ino)) {
         ordinary->getattr(req, ino, fi);
-    } else {
-        get_attr_once_settled(req, ino);
+    } else if (!park_until_settled(req, ino, get_settled_attr)) {
+        get_unversioned_attr(req, ino);
     }
 }
 
@@ -391,9 +391,26 @@ static void reply_synced(struct call *call, const struct result *result)
     call_reply_code(call, result);
 }
 
+static void reply_settled(struct call *call)
+{
+    reply_code(call->req, ERR_OK);
+}
+
+/* Without default_permissions, no later path waits for overdue names. A sync of .pact locks no directory of the tree,
+ * so that sync can wait instead. */
+static void reply_once_settled(struct call *call)
+{
+    if (!park_until_settled(call->req, call->ino, reply_settled))
+        reply_settled(call);
+}
+
 /* The kernel holds the directory's lock until the reply, and so blocks the invalidation of the directory's names. */
 static void sync_any_directory(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
 {
+    if (control_is(ino) && !mount_of(req)->kernel_permissions) {
+        call_sync(call_new_resuming(req, reply_once_settled));
+        return;
+    }
     if (control_is(ino) || past_is(ino)) {
         ordinary->fsyncdir(req, ino, datasync, fi);
         return;
