@@ -121,3 +121,19 @@ uint64_t versions_overdue_until_ms(struct versions *versions, uint64_t *ticket)
     mutex_unlock(&versions->lock);
     return until_ms;
 }
+
+void versions_park_sync(struct versions *versions)
+{
+    versions->parked_syncs++;
+}
+
+void versions_unpark_sync(struct versions *versions)
+{
+    assert(versions->parked_syncs);
+    versions->parked_syncs--;
+}
+
+size_t versions_count_parked_syncs(const struct versions *versions)
+{
+    return versions ? versions->parked_syncs : 0;
+}

@@ -28,4 +28,11 @@ bool versions_are_overdue(const struct versions *versions);
  * begins as 0, and keeps later names from prolonging the caller's wait. */
 uint64_t versions_overdue_until_ms(struct versions *versions, uint64_t *ticket);
 
+/* These two enclose the wait of a sync for overdue names. A reload's hold can block those names, so the reload must
+ * pass such a sync on. */
+void versions_park_sync(struct versions *versions);
+void versions_unpark_sync(struct versions *versions);
+/* Returns 0 if `versions` is NULL. */
+size_t versions_count_parked_syncs(const struct versions *versions);
+
 #endif

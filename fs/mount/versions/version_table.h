@@ -50,7 +50,8 @@ struct versions {
     struct entry_list lists[ENTRY_STATES];
     struct entry_list old_content, large_content;
     bool is_started;
-    /* These two belong to version_settle.c. */
+    /* These three belong to version_settle.c. */
+    _Atomic size_t parked_syncs;
     _Atomic uint64_t overdue; /* The ticket of the last overdue name, or 0 if no name is overdue. */
     uint64_t delays_until_ms; /* From this time on, requests do not wait for overdue names. */
     /* The directories whose attributes have changed last, so that a new time need not count as a new mode. */

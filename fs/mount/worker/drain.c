@@ -21,6 +21,7 @@
 #include "fs/mount/processes/backups.h"
 #include "fs/mount/processes/owner.h"
 #include "fs/mount/processes/process.h"
+#include "fs/mount/versions/version_settle.h"
 #include "fs/mount/versions/versions.h"
 #include "fs/mount/worker/serving.h"
 #include "fs/mount/worker/view_carry.h"
@@ -148,8 +149,9 @@ static bool has_only_parked_calls(struct serving *serving)
     closes_flush(mount->closes);
     mount_info(mount, &info);
     return files_are_idle && locks_are_idle(mount->locks, &at_locks) &&
-           unanswered.count == at_files + at_locks + turns_count_asleep(mount->turns) && unanswered.are_exportable &&
-           !txn_files_run() && info.state == CLIENT_CONNECTED && !info.in_flight;
+           unanswered.count ==
+               at_files + at_locks + turns_count_asleep(mount->turns) + versions_count_parked_syncs(mount->versions) &&
+           unanswered.are_exportable && !txn_files_run() && info.state == CLIENT_CONNECTED && !info.in_flight;
 }
 
 /* Returns whether the worker is at rest. The client thread then stays so. */

@@ -263,25 +263,31 @@ static uint64_t unsettled_until_ms(struct parked *parked)
     return versions_overdue_until_ms(parked->call->mount->versions, &((struct settle_wait *)parked)->ticket);
 }
 
-/* Parks the request if names are overdue, and runs `again` afterwards. Returns false if the caller may go on. */
-static bool park_until_settled(fuse_req_t req, fuse_ino_t ino, void (*again)(struct call *call))
+/* Prepares a wait without its call, and returns whether the wait is needed. */
+static bool must_await_names(struct mount *mount, struct settle_wait *wait)
 {
-    struct mount *mount = mount_of(req);
-    struct settle_wait wait = {.parked = {.blocked_until_ms = unsettled_until_ms,
-                                          .event = &mount->names_expired,
-                                          .deadline_ms = UINT64_MAX,
-                                          .stop_code = ERR_UNREACHABLE}};
-    if (versions_overdue_until_ms(mount->versions, &wait.ticket) <= clock_ms())
-        return false;
-    wait.parked.call = call_new_resuming(req, again);
-    wait.parked.call->ino = ino;
-    park(&wait.parked, sizeof wait);
-    return true;
+    *wait = (struct settle_wait){.parked = {.blocked_until_ms = unsettled_until_ms,
+                                            .event = &mount->names_expired,
+                                            .deadline_ms = UINT64_MAX,
+                                            .stop_code = ERR_UNREACHABLE}};
+    return versions_overdue_until_ms(mount->versions, &wait->ticket) > clock_ms();
 }
 
 static void get_settled_attr(struct call *call)
 {
     get_unversioned_attr(call->req, call->ino);
+}
+
+static void get_attr_once_settled(fuse_req_t req, fuse_ino_t ino)
+{
+    struct settle_wait wait;
+    if (!must_await_names(mount_of(req), &wait)) {
+        get_unversioned_attr(req, ino);
+        return;
+    }
+    wait.parked.call = call_new_resuming(req, get_settled_attr);
+    wait.parked.call->ino = ino;
+    park(&wait.parked, sizeof wait);
 }
 
 static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -294,8 +300,8 @@ static void get_any_attr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *
         version_getattr(req, ino);
     } else if (is_ghost || control_is(ino) || past_is(ino)) {
         ordinary->getattr(req, ino, fi);
-    } else if (!park_until_settled(req, ino, get_settled_attr)) {
-        get_unversioned_attr(req, ino);
+    } else {
+        get_attr_once_settled(req, ino);
     }
 }
 
@@ -391,17 +397,24 @@ static void reply_synced(struct call *call, const struct result *result)
     call_reply_code(call, result);
 }
 
-static void reply_settled(struct call *call)
+static void end_sync_wait(struct parked *parked)
 {
-    reply_code(call->req, ERR_OK);
+    versions_unpark_sync(parked->call->mount->versions);
 }
 
 /* Without default_permissions, no later path waits for overdue names. A sync of .pact locks no directory of the tree,
  * so that sync can wait instead. */
 static void reply_once_settled(struct call *call)
 {
-    if (!park_until_settled(call->req, call->ino, reply_settled))
-        reply_settled(call);
+    struct settle_wait wait;
+    if (!must_await_names(call->mount, &wait)) {
+        reply_code(call->req, ERR_OK);
+        return;
+    }
+    wait.parked.call = call_new(call->req, call_reply_code);
+    wait.parked.leave = end_sync_wait;
+    versions_park_sync(call->mount->versions);
+    park(&wait.parked, sizeof wait);
 }
 
 /* The kernel holds the directory's lock until the reply, and so blocks the invalidation of the directory's names. */
