@@ -29,7 +29,7 @@ bool versions_are_overdue(const struct versions *versions);
 uint64_t versions_overdue_until_ms(struct versions *versions, uint64_t *ticket);
 
 /* These two enclose the wait of a sync for overdue names. A reload's hold can block those names, so the reload must
- * pass such a sync on. */
+ * pass such a sync on. Both workers may then answer it, which is harmless because the sync changes nothing. */
 void versions_park_sync(struct versions *versions);
 void versions_unpark_sync(struct versions *versions);
 /* Returns 0 if `versions` is NULL. */
