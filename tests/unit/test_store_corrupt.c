@@ -23,7 +23,7 @@
 
 enum { SECTOR = LOG_SECTOR_BYTES };
 
-static const uint8_t identity[16] = "a simulated disk";
+static const uint8_t identity[] = "a simulated disk";
 static const struct store_options options = {.segment_bytes = 8 * SECTOR, .identity = identity};
 
 /* Refused, with this in the message. */

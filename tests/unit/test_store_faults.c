@@ -20,7 +20,7 @@
 
 enum { STEPS = 60 };
 
-static const uint8_t identity[16] = "a simulated disk";
+static const uint8_t identity[] = "a simulated disk";
 static const struct store_options options = {.segment_bytes = 6 * KIB, .identity = identity};
 static char text[256];
 

@@ -18,7 +18,7 @@
 
 enum { STEPS = TIMES(60), FATES = 5 /* each kind of simdisk_power_loss */, MORE_STEPS = 6 };
 
-static const uint8_t identity[16] = "a simulated disk";
+static const uint8_t identity[] = "a simulated disk";
 static const struct store_options options = {.segment_bytes = 6 * KIB, .identity = identity};
 
 /* Where a run went wrong, so that it can be repeated. */

@@ -118,7 +118,7 @@ static bool content_equal(const struct content *a, const struct content *b)
 
 /* --- carrying it out --- */
 
-static const uint8_t identity[16] = "a simulated disk";
+static const uint8_t identity[] = "a simulated disk";
 static char text[256];
 
 static int open_store(struct simdisk *sim, struct store **store)
