@@ -12,7 +12,7 @@ start_mount "$WORK/here" -o "$PATIENT"
 start_mount "$WORK/there" -o "$PATIENT"
 start_mount "$WORK/versions" -o "$PATIENT,ro,versions"
 mkdir "$WORK/local"
-export HTTP_PORT
+export HTTP_PORT PATH=${READERS_PATH:-$PATH}
 while read -r program reader column; do
     installed "$program" || continue
     HTTP_PORT=$(free_ports 1)
