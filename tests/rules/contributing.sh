@@ -12,6 +12,6 @@ echo 'subdirs(tests)' >"$scratch/build/default/CTestTestfile.cmake"
 cd "$scratch"
 
 grep -oP '^\|.*\| .\K(ctest |build/).*(?=. \|$)' "$guide" | bash -e >printed
-for expected in ': mount.locks$' '0 tests failed out of 1$' '^0 violations'; do
+for expected in ': mount.locks$' '^100% tests passed.* out of 1$' '^0 violations'; do
     grep -q "$expected" printed || { echo "FAIL: no command has printed '$expected'" && exit 1; }
 done

@@ -61,6 +61,8 @@ def describe(entries, entry, layout):
         return name
     if entry['tag'] == 'array_type':
         return type_of(entry) + ''.join(f'[{length_of(bound)}]' for bound in entry['children'])
+    if entry.get('name') == 'bool':  # C23 has renamed the type.
+        return '_Bool'
     return 'pointer' if entry['tag'] == 'pointer_type' else entry.get('name') or type_of(entry)
 
 
