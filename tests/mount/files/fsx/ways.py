@@ -83,7 +83,11 @@ def by_aio(writes, fd, memory, offset):
     request = memory_with(struct.pack('16xHxxIQQq16x', writes, fd, address_of(memory), len(memory), offset))
     requests, event = memory_with(struct.pack('Q', address_of(request))), memory_with(bytes(32))
     syscall(submit, context, 1, address_of(requests))
-    syscall(get_events, context, 1, 1, address_of(event), 0)
+    while True:
+        # Some milliseconds after the close of an io_uring, the kernel interrupts this wait. The request itself goes on.
+        with contextlib.suppress(InterruptedError):
+            syscall(get_events, context, 1, 1, address_of(event), 0)
+            break
     return count_or_raise(struct.unpack('16xq8x', event)[0])
 
 
