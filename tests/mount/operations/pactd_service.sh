@@ -82,9 +82,10 @@ done
 check "the group may not read another user's key" with_key 718:718 640 2 'chmod 600'
 
 echo "# readiness and the journal"
-# supervised SOCKET OPTION...: prints the first notification of pactd, or its exit status if it sends none
+# supervised SOCKET OPTION...: prints the first notification of pactd, or its exit status if it sends none.
+# The replica logs meanwhile, and one of its lines could divide that answer. So the log has a file of its own.
 supervised() {
-    python3 - "$1" "$pactd" --id 1 --data "$DATA" "${@:2}" <<'END_OF_MANAGER'
+    python3 - "$1" "$pactd" --id 1 --data "$DATA" "${@:2}" 2>>"$WORK/supervised.log" <<'END_OF_MANAGER'
 import os, select, socket, subprocess, sys
 manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 manager.bind(sys.argv[1].replace("@", "\0", 1))
@@ -98,11 +99,11 @@ END_OF_MANAGER
 }
 port=$(free_ports 6)
 members=$(for i in 0 1 2; do echo "$((i + 1))=127.0.0.1:$((port + 2 * i)):$((port + 2 * i + 1))"; done | paste -sd,)
-check "a member is ready without the other members" test "$(supervised "$WORK/notify" --ensemble "$members" 2>&1 | grep READY)" = READY=1
+check "a member is ready without the other members" test "$(supervised "$WORK/notify" --ensemble "$members")" = READY=1
 rm -r "$DATA"
-check "the socket may have an abstract name" test "$(supervised "@$WORK/notify" --ensemble $one 2>&1 | grep READY)" = READY=1
+check "the socket may have an abstract name" test "$(supervised "@$WORK/notify" --ensemble $one)" = READY=1
 start_pactd
-check "a replica that cannot start is never ready" test "$(supervised "$WORK/second" --ensemble $one 2>/dev/null)" = 'status 1'
+check "a replica that cannot start is never ready" test "$(supervised "$WORK/second" --ensemble $one)" = 'status 1'
 stop_pactd
 
 # The unit's SystemCallFilter=@system-service does not allow this call.
