@@ -5,6 +5,9 @@
 #include <sasl/sasl.h>
 #include <sasl/saslplug.h>
 #include <sys/stat.h>
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
 
 #include "proto/base/memory.h"
 #include "replica/zk/convert/identity.h"
@@ -281,6 +284,20 @@ static int unlock_mutex(void *mutex)
     return pthread_mutex_unlock(mutex);
 }
 
+/* The library loads all installed plugins. The plugin GS2, which comes with GSSAPI, allocates one table and never frees
+ * it. LeakSanitizer cannot suppress that table by the plugin's name, because the plugin is unloaded before the exit. */
+static int load_plugins(const sasl_callback_t *callbacks)
+{
+#ifdef __SANITIZE_ADDRESS__
+    __lsan_disable();
+#endif
+    const int code = sasl_server_init(callbacks, "pactd");
+#ifdef __SANITIZE_ADDRESS__
+    __lsan_enable();
+#endif
+    return code;
+}
+
 static bool load_library(struct cyrus *cyrus, char *text, size_t text_len)
 {
     cyrus->callbacks[0] = (sasl_callback_t){SASL_CB_GETOPT, CALLBACK(give_setting), NULL};
@@ -288,7 +305,7 @@ static bool load_library(struct cyrus *cyrus, char *text, size_t text_len)
     cyrus->callbacks[2] = (sasl_callback_t){SASL_CB_PROXY_POLICY, CALLBACK(allow_any_name), &cyrus->jaas};
     cyrus->callbacks[3] = (sasl_callback_t){SASL_CB_LIST_END, NULL, NULL};
     sasl_set_mutex(new_mutex, lock_mutex, unlock_mutex, free);
-    int code = sasl_server_init(cyrus->callbacks, "pactd");
+    int code = load_plugins(cyrus->callbacks);
     cyrus->is_loaded = code == SASL_OK;
     if (code == SASL_OK)
         code = sasl_auxprop_add_plugin(PASSWORDS, load_passwords);
