@@ -5,12 +5,14 @@
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ControllerMovedException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -33,13 +35,28 @@ public class Records {
         return new ClientQuotaAlteration(client, List.of(new ClientQuotaAlteration.Op(QUOTA, (double) number)));
     }
 
+    // A broker refuses a quota while the controller changes, and Kafka's client does not repeat that request.
+    static void setQuota(Admin admin, int number) throws Exception {
+        while (true) {
+            try {
+                admin.alterClientQuotas(List.of(quota(number))).all().get();
+                return;
+            } catch (ExecutionException failure) {
+                if (!(failure.getCause() instanceof ControllerMovedException)) {
+                    throw failure;
+                }
+                Thread.sleep(100);
+            }
+        }
+    }
+
     static void write() throws Exception {
         try (var admin = Admin.create(SETTINGS);
              var producer = new KafkaProducer<>(SETTINGS, new IntegerSerializer(), new IntegerSerializer())) {
             admin.createTopics(List.of(new NewTopic(TOPIC, Map.of(0, List.of(1, 2))))).all().get();
             Steps.repeat(number -> {
                 producer.send(new ProducerRecord<>(TOPIC, number)).get();
-                admin.alterClientQuotas(List.of(quota(number))).all().get();
+                setQuota(admin, number);
             });
         }
     }
