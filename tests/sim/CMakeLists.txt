@@ -64,12 +64,19 @@ sim_test(slow --slow --count 32)
 add_test(NAME sim.few COMMAND sim --count 16)
 set_tests_properties(sim.few PROPERTIES LABELS "sim;long;fast;default" TIMEOUT 300 ENVIRONMENT "${sanitizer_environment}")
 add_dependencies(fast sim)
-add_test(NAME sim.fresh COMMAND sim --count 5000)
-add_test(NAME sim.fresh_slow COMMAND sim --slow --count 2000)
-add_test(NAME sim.fresh_combined COMMAND sim --combined --count 2000)
-add_test(NAME sim.fresh_ambushes COMMAND sim --ambushes --count 5000)
-set_tests_properties(sim.fresh sim.fresh_slow sim.fresh_combined sim.fresh_ambushes
-                     PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
+
+# A seed takes 5 to 13 s under the sanitizers, so all seeds would need more than a day. The sanitizers get a hundredth of them.
+function(sim_soak name count)
+  if(PACT_SANITIZE)
+    math(EXPR count "${count} / 100")
+  endif()
+  add_test(NAME sim.${name} COMMAND sim ${ARGN} --count ${count})
+  set_tests_properties(sim.${name} PROPERTIES LABELS "sim;soak" TIMEOUT 10800 ENVIRONMENT "${sanitizer_environment}")
+endfunction()
+sim_soak(fresh 5000)
+sim_soak(fresh_slow 2000 --slow)
+sim_soak(fresh_combined 2000 --combined)
+sim_soak(fresh_ambushes 5000 --ambushes)
 
 if(PACT_SANITIZE OR NOT PACT_PLANTED)
   return() # planted bugs tell a sanitizer nothing

@@ -4,7 +4,7 @@
 # see a mount, also after the mount was restarted or killed.
 #
 # Each host is a set of namespaces with its own /run and /etc, so podman leaves nothing on the machine.
-# Label: soak
+# Label: soak unsanitized
 # shellcheck disable=SC2016  # what is given to `eval` and to hosts expands there
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"

@@ -2,7 +2,7 @@
 # On a minimal Debian 13, the quickstart and the default tests pass, and the package works on a second such system. Everything builds
 # without a warning from the newer compiler. Names that another host removes must leave the kernel's cache there too, since
 # libfuse's call for that differs.
-# Label: soak
+# Label: soak unsanitized
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/install/debian.common

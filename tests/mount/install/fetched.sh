@@ -1,7 +1,7 @@
 #!/bin/bash
 # Another CMake project builds pactfs from a git URL, by the lines of docs/packaging.md. What it installs works when the
 # checkout and the build are gone.
-# Label: soak
+# Label: soak unsanitized
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/install/installed.common
 . "$(dirname "$0")/installed.common"
