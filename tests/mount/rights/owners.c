@@ -115,23 +115,29 @@ static int many(char **arguments)
     return 0;
 }
 
-static void *go_on(void *arg)
+static void *go_on(void *held_by_first)
 {
-    pthread_join(*(pthread_t *)arg, NULL);
+    if (pthread_mutex_lock(held_by_first) != EOWNERDEAD)
+        abort();
     printf("ready\n");
     fflush(stdout);
     pause();
     return NULL;
 }
 
+/* AddressSanitizer of GCC 16 refuses a join of the main thread. So a robust mutex reports the end of that thread. */
 static int threads(char **arguments)
 {
-    static pthread_t first;
+    static pthread_mutex_t held_by_first;
+    pthread_mutexattr_t robust;
     pthread_t second;
-    first = pthread_self();
+    pthread_mutexattr_init(&robust);
+    pthread_mutexattr_setrobust(&robust, PTHREAD_MUTEX_ROBUST);
+    pthread_mutex_init(&held_by_first, &robust);
+    pthread_mutex_lock(&held_by_first);
     if (mkdir(own_name(arguments[0]), 0755))
         return complain(arguments[0]);
-    if (pthread_create(&second, NULL, go_on, &first))
+    if (pthread_create(&second, NULL, go_on, &held_by_first))
         return complain("pthread_create");
     pthread_exit(NULL);
 }
