@@ -26,7 +26,8 @@ behind=$("${writers[@]}" txn "$A/queue" "$A/queue") || fail "the events of local
 if [[ ${PACT_EMULATED:-} ]]; then
     leave_out "the writers' waits hold them to 400 entries a second, and an emulated processor raises fewer events"
 else
-    check "a watcher is at most $behind of 8,000 entries behind local transactions" test "$behind" -le 3000
+    # The writers wait for a limited time, so the distance measures how fast the machine raises events.
+    timed check "a watcher is at most $behind of 8,000 entries behind local transactions" test "$behind" -le 3000
 fi
 
 echo 1 >"$B/stuck/file"
