@@ -63,6 +63,8 @@ ENSEMBLE='' KEYS=''
 CHECKS=0 FAILURES=0 PORT=0
 UNJUDGED='' CONCLUDED='' LEFT_OUT=''
 declare -A LOG_FILES=()
+# A long run leaves a long log, which a sanitized replica can replay for more than a minute.
+[[ ! ${PACT_SOAK:-} || ! ${PACT_SANITIZED:-} ]] || : "${PATIENCE:=300}"
 # shellcheck source=tests/mount/support/reloading.common
 . "$(dirname "${BASH_SOURCE[0]}")/reloading.common"
 
