@@ -1,5 +1,6 @@
 """busy_queue.py COUNT JOURNAL DIRECTORY... - the producers and consumers of busy_queue.sh, four of each in each directory."""
 import collections
+import ctypes
 import errno
 import multiprocessing.connection
 import os
@@ -9,6 +10,7 @@ import sys
 
 COUNT, JOURNAL, PLACES = int(sys.argv[1]), sys.argv[2], sys.argv[3:] * 4
 DEATHS = 20
+PR_SET_PDEATHSIG = 1
 room, producing = multiprocessing.Semaphore(500), multiprocessing.Value('i', len(PLACES))
 
 
@@ -61,8 +63,14 @@ def consume(index):
                 deliver(name)
 
 
+def play(role, index):
+    """A failed test kills only the parent, and a producer would then wait for room for ever."""
+    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGKILL))
+    role(index)
+
+
 def start(role, index):
-    process = multiprocessing.get_context('fork').Process(target=role, args=(index,), daemon=True)
+    process = multiprocessing.get_context('fork').Process(target=play, args=(role, index), daemon=True)
     process.start()
     running[process.sentinel] = process, index
 
