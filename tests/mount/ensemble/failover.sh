@@ -17,9 +17,11 @@ writers=2
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 mnt() { echo "$WORK/mnt-$1"; }
 
-# first_write MNT NAME BEGUN_MS: prints how long it took
+# first_write MNT NAME BEGUN_MS: prints how long it took. A mkdir that has timed out may have been done, so each attempt has
+# a name of its own.
 first_write() {
-    until mkdir "$1/$2" 2>/dev/null; do
+    local attempt=0
+    until mkdir "$1/$2-$((++attempt))" 2>>"$WORK/first-write.log"; do
         (($(now_ms) - $3 < 60000)) || return 1
     done
     echo $(($(now_ms) - $3))
@@ -106,6 +108,9 @@ for signal in KILL STOP; do
     ((p50 <= limit_ms)) || timed fail "SIG$signal of the leader: $other ms"
     pass "SIG$signal of the leader, $(wc -l <"$WORK/$signal-other") times: the first write through another mount after $other ms, through its own after $own ms"
 done
+
+sed 's/.*: //' "$WORK/first-write.log" | sort | uniq -c | sed 's/^ */# first writes that failed: /'
+check "no first write that was sent again fails with EEXIST" not grep 'File exists' "$WORK/first-write.log"
 
 echo "# a follower dies"
 settle
