@@ -60,6 +60,8 @@ end_load() {
         fail "replica $1's mount: $line"
     read -r _ a _ r _ u _ <<<"$line"
     acknowledged=$((acknowledged + a)) refused=$((refused + r)) unknown=$((unknown + u))
+    # Otherwise a long run gathers hundreds of thousands of znodes, and each round takes longer than the one before.
+    ctl rm -r "/load-$1-${ROUNDS[$1]}" || fail "the judged load of replica $1's mount cannot be removed"
     ROUNDS[$1]=$((ROUNDS[$1] + 1))
 }
 
