@@ -5,6 +5,7 @@
 
 #include "fs/client/ranked_lock.h"
 #include "fs/mount/base/request_id.h"
+#include "fs/mount/cache/inode.h"
 #include "fs/mount/files/origin.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
@@ -28,9 +29,10 @@ struct carried_links {
 };
 
 struct routes {
-    /* The gate of cache.h guards these two. */
-    struct move moves[MOVES];     /* Indexed by id % MOVES. */
+    struct move moves[MOVES];     /* Indexed by id % MOVES. The gate of cache.h guards them. */
     _Atomic uint64_t replaced_ms; /* when the tree was last replaced, which may have moved anything */
+    _Atomic uint64_t diverted_ms; /* The same, but without the new trees that have proved to change no path. */
+    _Atomic bool is_replaying;    /* The changes that have led to the new tree are not all noted yet. */
     struct mutex lock;            /* Protects `links`. */
     struct carried_links links[THREADS];
 };
@@ -161,10 +163,18 @@ void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail)
 
 /* --- moves --- */
 
+/* A trail can miss a change, and a new tree brings the changes of a whole outage. So a new tree puts every path in
+ * doubt. That costs a first try only a repetition. A repetition would fail, so it is doubted only with a cause. */
+static bool doubts_every_path(const struct routes *routes, const struct trail *trail)
+{
+    return is_recent(routes->replaced_ms, trail->began_ms) &&
+           (!trail->follows_estale || routes->is_replaying || is_recent(routes->diverted_ms, trail->began_ms));
+}
+
 bool routes_have_moved(struct mount *mount, const struct trail *trail)
 {
     const struct routes *routes = mount->routes;
-    bool moved = is_recent(routes->replaced_ms, trail->began_ms);
+    bool moved = doubts_every_path(routes, trail);
     const struct state *state = client_lock(mount->client);
     for (size_t i = 0; i < trail->count && !moved; i++) {
         const struct node *node = state_node(state, trail->ids[i]);
@@ -183,9 +193,21 @@ bool routes_have_moved(struct mount *mount, const struct trail *trail)
 static void doubt_rights(struct mount *mount, uint64_t id)
 {
     if (id == mount->root)
-        mount->routes->replaced_ms = clock_ms();
+        mount->routes->replaced_ms = mount->routes->diverted_ms = clock_ms();
     else
         mount->routes->moves[id % MOVES] = (struct move){id, clock_ms()};
+}
+
+/* Returns whether a missed change may have altered where some path leads, or who may follow it. This mount's own
+ * changes count too, because their calls may have timed out. A file can only be the end of a path: the kernel keeps
+ * that inode for the whole call, and the trail shows its removal. */
+static bool may_divert(struct mount *mount, const struct change *change)
+{
+    if (change->kind != CHANGE_RENAME && change->kind != CHANGE_DELETE && change->kind != CHANGE_ATTR)
+        return false;
+    if (change->node_kind != KIND_FILE)
+        return true;
+    return (change->kind != CHANGE_DELETE || change->linked) && inodes_known(mount->inodes, change->id);
 }
 
 void routes_changed(struct mount *mount, const struct changes *changes)
@@ -193,12 +215,15 @@ void routes_changed(struct mount *mount, const struct changes *changes)
     struct routes *routes = mount->routes;
     if (!changes) {
         routes->replaced_ms = atomic_load(&mount->ghosts) ? clock_ms() : 0; /* The first tree moves nothing. */
+        routes->is_replaying = true;
         origins_changed(mount, NULL, NULL);
         return;
     }
     const bool own = request_has_made(mount, changes);
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
+        if (routes->is_replaying && may_divert(mount, change))
+            routes->diverted_ms = clock_ms();
         if (change->kind == CHANGE_ATTR && mount->close_to_open && !own)
             doubt_rights(mount, change->id);
         if (change->kind != CHANGE_RENAME && change->kind != CHANGE_DELETE)
@@ -207,6 +232,13 @@ void routes_changed(struct mount *mount, const struct changes *changes)
             routes->moves[change->id % MOVES] = (struct move){change->id, clock_ms()};
         origins_changed(mount, changes, change);
     }
+}
+
+void routes_resynced(struct routes *routes, bool knows_moves)
+{
+    if (!knows_moves)
+        routes->diverted_ms = clock_ms();
+    routes->is_replaying = false;
 }
 
 /* --- a reload --- */
@@ -228,7 +260,7 @@ void routes_import(struct routes *routes, struct checkpoint *checkpoint)
 void routes_resume(struct routes *routes)
 {
     const uint64_t now_ms = clock_ms();
-    routes->replaced_ms = now_ms;
+    routes->replaced_ms = routes->diverted_ms = now_ms;
     mutex_lock(&routes->lock);
     for (size_t i = 0; i < THREADS; i++)
         routes->links[i].read_ms = now_ms;

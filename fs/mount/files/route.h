@@ -36,7 +36,10 @@ enum { TRAIL_LINKS = 4, TRAIL_ZNODES = TRAIL_LINKS + 2 };
 struct trail {
     uint64_t ids[TRAIL_ZNODES];
     size_t count;
-    bool repeated;     /* the kernel may be repeating the call, and would not do that a second time */
+    bool repeated; /* the kernel may be repeating the call, and would not do that a second time */
+    /* An open follows a call of its thread that got ESTALE, however long ago (retry.h). The path is still checked, but
+     * a reconnect alone does not put it in doubt. */
+    bool follows_estale;
     uint64_t began_ms; /* When the call began (clock.h). */
 };
 
@@ -51,11 +54,14 @@ void routes_note_link(struct routes *routes, pid_t tid, uint64_t id);
 void routes_take_links(struct routes *routes, pid_t tid, struct trail *trail);
 /* Returns whether the kernel may have followed a path that the view no longer has. That is so if a znode of the trail
  * is gone. It is also so if another host has recently moved such a znode or one of its ancestors, or with
- * consistency=open has changed their attributes. Call this inside the gate of cache.h, or in the client thread. */
+ * consistency=open has changed their attributes. Just after a new tree, it is so for every path, but see
+ * `follows_estale`. Call this inside the gate of cache.h, or in the client thread. */
 bool routes_have_moved(struct mount *mount, const struct trail *trail);
 
 /* Follows the changes of an entry, or a new tree if `changes` is NULL. The client thread calls it inside the gate. */
 void routes_changed(struct mount *mount, const struct changes *changes);
+/* Ends the replay of the changes that have led to a new tree. A new worker does not know the last worker's moves. */
+void routes_resynced(struct routes *routes, bool knows_moves);
 
 /* These two carry the symlinks that threads have read across a reload. No handler may run meanwhile. */
 void routes_export(const struct routes *routes, struct checkpoint *checkpoint);

@@ -109,6 +109,7 @@ void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, vo
     const enum retry retry = retry_take(req, id);
     opening->current = retry == RETRY_CURRENT || (retry == RETRY_EXPECTED && id == call->mount->root);
     begin_trail(req, &opening->trail);
+    opening->trail.follows_estale = retry != RETRY_NONE;
     end_trail(call->mount, &opening->trail, id);
     struct open_sync sync = {.opening = *opening, .id = id};
     call->again = again;

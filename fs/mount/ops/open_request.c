@@ -303,9 +303,11 @@ static void open_to_write(fuse_req_t req, struct opening *opening)
     struct mount *mount = mount_of(req);
     const uint64_t id = znode_to_open(mount, opening->ino);
     opening->repeated = retry_must_sync(req);
-    opening->current = retry_take(req, id) == RETRY_CURRENT;
+    const enum retry retry = retry_take(req, id);
+    opening->current = retry == RETRY_CURRENT;
     opening->repeated |= opening->current;
     routes_take_links(mount->routes, fuse_req_ctx(req)->pid, &opening->trail);
+    opening->trail.follows_estale = retry != RETRY_NONE;
     opening->trail.ids[opening->trail.count++] = id;
     check_path(req, opening);
 }

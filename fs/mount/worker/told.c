@@ -201,6 +201,7 @@ static void on_resync(void *arg, const struct state *before)
         drop_inherited_pages(mount, serving->backlog.announced);
     orphans_replaced(mount);
     files_request_clock(mount);
+    routes_resynced(mount->routes, before != NULL);
     cache_resynced(mount->cache, knows_missed || before);
     versions_settle(mount->versions); /* The requests that a reload has held no longer block it. */
     changes_free(&difference);

@@ -1,10 +1,12 @@
 """outage_waits.py CASE MOUNT OTHER-MOUNT PID-OF-THE-MOUNT PID-OF-THE-LINK COMMAND-OF-THE-LINK... - one case of outage_waits.sh."""
+import contextlib
 import errno
 import fcntl
 import os
 import signal
 import subprocess
 import sys
+import time
 from os import O_APPEND, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY
 from pathlib import Path
 
@@ -14,6 +16,9 @@ from process import Process, comes_true
 
 HERE, THERE, SUPERVISOR, LINK = Path(sys.argv[2]), Path(sys.argv[3]), int(sys.argv[4]), int(sys.argv[5])
 TRY_LOCK = fcntl.LOCK_EX | fcntl.LOCK_NB
+EXPECTATION_S = 3.1  # The mount expects the kernel's repetition of a call for at most three seconds.
+RECENT_S = 0.3  # The mount remembers a move, or that a thread has read a symlink, for 250 ms.
+NOBODY = 65534
 new_links = []
 
 
@@ -26,7 +31,7 @@ def await_session(key, value):
 
 
 def cut_link():
-    os.kill(LINK, signal.SIGKILL)
+    os.kill(new_links[-1].pid if new_links else LINK, signal.SIGKILL)
     assert comes_true(lambda: session('state') != 'connected')
 
 
@@ -36,7 +41,7 @@ def await_refusals():
 
 
 def restore_link():
-    new_links.append(subprocess.Popen(sys.argv[6:], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    new_links.append(subprocess.Popen(sys.argv[6:], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
     await_session('state', 'connected')
 
 
@@ -237,6 +242,143 @@ def meets_changes():
     assert [call.error() for call in calls] == [None] * len(calls)
     assert locker.error() == 'EAGAIN'
     assert [committed(name) for name in ('log', 'data', 'first', 'second', 'third')] == [b'othernew', b'newer', b'old', b'new', b'o']
+
+
+def detour(name):
+    """Returns a path to the file that leads through the other mount, which can then hold the kernel up."""
+    os.symlink(HERE / name, THERE / f'{name}.detour')
+    return THERE / f'{name}.detour'
+
+
+@contextlib.contextmanager
+def detours_blocked():
+    worker = int(os.environ['OTHER_WORKER'])
+    os.kill(worker, signal.SIGSTOP)
+    try:
+        assert comes_true(lambda: b'State:\tT' in get(f'/proc/{worker}/status'))
+        yield
+    finally:
+        os.kill(worker, signal.SIGCONT)
+
+
+def two_outages():
+    """The first reconnect makes the kernel repeat the waiting calls. The repetitions arrive late, in the second outage.
+    An open whose first commit checks the path may need no repetition."""
+    names = [f'{name}.twice' for name in ('rewrite', 'open_append', 'open_update')]
+    make_files('unrelated', *names)
+    calls = [Call(name, *CHANGES[name.split('.')[0]][1:]) for name in names]
+    for call in calls:
+        call.target = detour(call.name)
+    cut_link()
+    await_refusals()
+    begin_all(*calls)
+    with detours_blocked():
+        restore_link()
+        await_session('in_flight', 0)
+        cut_link()
+        time.sleep(EXPECTATION_S)
+    assert comes_true(lambda: int(session('in_flight')) == sum(map(Call.waits, calls)))
+    replace('unrelated')
+    restore_link()
+    assert_done(calls)
+
+
+def unclosed_opens():
+    calls = dict(line.split() for line in get(HERE / '.pact/calls').splitlines())
+    return int(calls[b'open']) - int(calls[b'flush'])
+
+
+def reader_meets_reconnect():
+    """The kernel repeats the open of a replaced file, and the repetition arrives late, just after a reconnect. With
+    consistency=open, the mount finds the replica without the link."""
+    make_files('file')
+    reader = Call('file', None, get)
+    reader.target = detour('file')
+    assert get(reader.target) == b'old'
+    os.kill(LINK, signal.SIGSTOP)
+    replace('file')
+    before = unclosed_opens()
+    reader.begin()
+    assert comes_true(lambda: unclosed_opens() > before or not reader.waits())
+    with detours_blocked():
+        os.kill(LINK, signal.SIGCONT)
+        catch_up(HERE)
+        time.sleep(EXPECTATION_S)
+        os.kill(LINK, signal.SIGKILL)
+        assert comes_true(lambda: outcome(catch_up, HERE) is None)
+    assert (content := outcome(reader.process.result)) == b'other', content
+
+
+def after_lost_repetition():
+    """A repetition that ends with ENOENT never reaches the mount, which can take the thread's next open for it. That
+    open must notice even the changes that the path of its file does not show. Each change has an outage of its own."""
+    for name in 'directory', 'own', 'turn', 'far', 'far/down':
+        os.mkdir(THERE / name)
+    make_files('removed', 'oldest', 'first', 'second', 'near', 'far/near', 'guarded', 'own/file')
+    os.link(THERE / 'oldest', THERE / 'directory/name')
+    os.symlink(detour('first'), THERE / 'symlink')
+    os.chmod(THERE / 'guarded', 0o666)
+    catch_up(HERE)
+    paths = 'directory/name', 'symlink', 'turn/../near', 'guarded', 'own/file'
+    assert all(get(HERE / path) == b'old' for path in paths)
+    calls = by_hard_link, by_symlink, by_dots, by_user, by_own = [Call('removed', None, open_and_write) for _ in paths]
+    cut_link()
+    os.unlink(THERE / 'removed')
+    begin_all(*calls)
+    restore_link()
+    assert [call.error() for call in calls] == ['ENOENT'] * len(calls)
+    for call, path in zip(calls, paths):
+        call.target = HERE / path
+    time.sleep(EXPECTATION_S)
+
+    def error_after_outage(call):
+        time.sleep(RECENT_S)
+        begin_all(call)
+        restore_link()
+        return call.error()
+
+    cut_link()
+    os.rename(THERE / 'directory', THERE / 'moved')
+    os.mkdir(THERE / 'directory')
+    put(THERE / 'directory/name', b'other')
+    assert error_after_outage(by_hard_link) is None
+    assert (committed('directory/name'), committed('oldest')) == (b'newer', b'old')
+
+    cut_link()
+    os.unlink(THERE / 'symlink')
+    os.symlink('second', THERE / 'symlink')
+    with detours_blocked():
+        by_symlink.begin()
+        time.sleep(RECENT_S)
+    await_session('in_flight', 1)
+    restore_link()
+    assert by_symlink.error() is None
+    assert (committed('second'), committed('first')) == (b'new', b'old')
+
+    cut_link()
+    os.rmdir(THERE / 'turn')
+    os.symlink('far/down', THERE / 'turn')
+    assert error_after_outage(by_dots) is None
+    assert (committed('far/near'), committed('near')) == (b'new', b'old')
+
+    by_user.process(os.chdir, HERE)  # The user may not search the directories above the mount.
+    by_user.process(os.setuid, NOBODY)
+    by_user.target = 'guarded'
+    cut_link()
+    os.chmod(THERE / 'guarded', 0o644)
+    assert error_after_outage(by_user) == 'EACCES'
+
+    os.kill(new_links[-1].pid, signal.SIGUSR1)
+    assert new_links[-1].stdout.readline() and new_links[-1].stdout.readline() == b'held\n'
+    mover = Call('own', None, os.rename, HERE / 'own.moved')
+    mover.begin()
+    assert comes_true((THERE / 'own.moved').exists)
+    cut_link()
+    assert mover.error() == 'ETIMEDOUT'
+    os.mkdir(THERE / 'own')
+    put(THERE / 'own/file', b'other')
+    assert error_after_outage(by_own) is None
+    assert (committed('own/file'), committed('own.moved/file')) == (b'newer', b'old')
 
 
 def session_lost():

@@ -26,6 +26,8 @@ play() { # TITLE CASE OPTIONS
 KEYS=$WORK
 start_ensemble 1
 start_mount "$WORK/other" -o $patient
+OTHER_WORKER=$(worker_of "$(mount_pid "$WORK/other")")
+export OTHER_WORKER
 mkdir "$WORK"/{writer,reader}
 ctl grant --key-out "$WORK/writer/mount.key" writer / rw >/dev/null || fail "no key for the writer"
 ctl grant --key-out "$WORK/reader/mount.key" reader / r >/dev/null || fail "no key for the reader"
@@ -35,6 +37,10 @@ play "calls wait while the link is silent" link_silent $patient
 KEYS=$WORK/writer play "calls wait with a granted key and commit=0" link_down $patient,commit=0
 play "a signal ends a wait, and so does the mount's end" signals $patient
 play "a call that has waited meets the other host's files and locks" meets_changes $patient
+play "a call outlasts two outages" two_outages $patient
+KEYS=$WORK/writer play "  also with a granted key and commit=0" two_outages $patient,commit=0
+play "a reader with consistency=open outlasts a change and a reconnect" reader_meets_reconnect $patient,consistency=open
+play "a call after one that has failed meets the changes of an outage" after_lost_repetition session_timeout=300s,op_timeout=5s,outage_wait=300s
 play "a wait outlasts the session, and only the holder is fenced" session_lost session_timeout=4s,outage_wait=300s
 play "calls fail at op_timeout after the outage began" wait_ends session_timeout=300s,op_timeout=4s
 play "outage_wait=2s ends the wait early" wait_ends $patient,outage_wait=2s
