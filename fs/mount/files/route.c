@@ -31,7 +31,7 @@ struct carried_links {
 struct routes {
     struct move moves[MOVES];     /* Indexed by id % MOVES. The gate of cache.h guards them. */
     _Atomic uint64_t replaced_ms; /* when the tree was last replaced, which may have moved anything */
-    _Atomic uint64_t diverted_ms; /* The same, but without the new trees that have proved to change no path. */
+    _Atomic uint64_t diverted_ms; /* When a change may last have altered any path (may_divert). */
     _Atomic bool is_replaying;    /* The changes that have led to the new tree are not all noted yet. */
     struct mutex lock;            /* Protects `links`. */
     struct carried_links links[THREADS];
@@ -198,16 +198,19 @@ static void doubt_rights(struct mount *mount, uint64_t id)
         mount->routes->moves[id % MOVES] = (struct move){id, clock_ms()};
 }
 
-/* Returns whether a missed change may have altered where some path leads, or who may follow it. This mount's own
- * changes count too, because their calls may have timed out. A file can only be the end of a path: the kernel keeps
- * that inode for the whole call, and the trail shows its removal. */
+/* Returns whether a change may have altered where some path leads, or who may follow it. This mount's own changes
+ * count too, because their calls may have timed out. A file can only be the end of a path: the kernel keeps that inode
+ * for the whole call, and the trail shows if the file has left the view. A file can stay there after a deletion,
+ * because it has another name or was moved into a directory that the key may only search. */
 static bool may_divert(struct mount *mount, const struct change *change)
 {
     if (change->kind != CHANGE_RENAME && change->kind != CHANGE_DELETE && change->kind != CHANGE_ATTR)
         return false;
     if (change->node_kind != KIND_FILE)
         return true;
-    return (change->kind != CHANGE_DELETE || change->linked) && inodes_known(mount->inodes, change->id);
+    struct node_stat stat;
+    return inodes_known(mount->inodes, change->id) &&
+           (change->kind != CHANGE_DELETE || mount_stat(mount, change->id, &stat) == ERR_OK);
 }
 
 void routes_changed(struct mount *mount, const struct changes *changes)
@@ -222,7 +225,7 @@ void routes_changed(struct mount *mount, const struct changes *changes)
     const bool own = request_has_made(mount, changes);
     for (size_t i = 0; i < changes->count; i++) {
         const struct change *change = &changes->list[i];
-        if (routes->is_replaying && may_divert(mount, change))
+        if (may_divert(mount, change))
             routes->diverted_ms = clock_ms();
         if (change->kind == CHANGE_ATTR && mount->close_to_open && !own)
             doubt_rights(mount, change->id);

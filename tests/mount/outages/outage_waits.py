@@ -309,19 +309,12 @@ def reader_meets_reconnect():
     assert (content := outcome(reader.process.result)) == b'other', content
 
 
-def after_lost_repetition():
-    """A repetition that ends with ENOENT never reaches the mount, which can take the thread's next open for it. That
-    open must notice even the changes that the path of its file does not show. Each change has an outage of its own."""
-    for name in 'directory', 'own', 'turn', 'far', 'far/down':
-        os.mkdir(THERE / name)
-    make_files('removed', 'oldest', 'first', 'second', 'near', 'far/near', 'guarded', 'own/file')
-    os.link(THERE / 'oldest', THERE / 'directory/name')
-    os.symlink(detour('first'), THERE / 'symlink')
-    os.chmod(THERE / 'guarded', 0o666)
-    catch_up(HERE)
-    paths = 'directory/name', 'symlink', 'turn/../near', 'guarded', 'own/file'
+def lose_repetitions(*paths):
+    """A repetition that ends with ENOENT never reaches the mount, which can take the thread's next open for it. Returns
+    such a next open for each path."""
+    make_files('removed')
     assert all(get(HERE / path) == b'old' for path in paths)
-    calls = by_hard_link, by_symlink, by_dots, by_user, by_own = [Call('removed', None, open_and_write) for _ in paths]
+    calls = [Call('removed', None, open_and_write) for _ in paths]
     cut_link()
     os.unlink(THERE / 'removed')
     begin_all(*calls)
@@ -330,12 +323,26 @@ def after_lost_repetition():
     for call, path in zip(calls, paths):
         call.target = HERE / path
     time.sleep(EXPECTATION_S)
+    return calls
 
-    def error_after_outage(call):
-        time.sleep(RECENT_S)
-        begin_all(call)
-        restore_link()
-        return call.error()
+
+def error_after_outage(call):
+    time.sleep(RECENT_S)
+    begin_all(call)
+    restore_link()
+    return call.error()
+
+
+def after_lost_repetition():
+    """An open must notice even the changes that the path of its file does not show. Each has an outage of its own."""
+    for name in 'directory', 'own', 'turn', 'far', 'far/down':
+        os.mkdir(THERE / name)
+    make_files('oldest', 'first', 'second', 'near', 'far/near', 'guarded', 'own/file')
+    os.link(THERE / 'oldest', THERE / 'directory/name')
+    os.symlink(detour('first'), THERE / 'symlink')
+    os.chmod(THERE / 'guarded', 0o666)
+    by_hard_link, by_symlink, by_dots, by_user, by_own = lose_repetitions('directory/name', 'symlink', 'turn/../near',
+                                                                          'guarded', 'own/file')
 
     cut_link()
     os.rename(THERE / 'directory', THERE / 'moved')
@@ -379,6 +386,20 @@ def after_lost_repetition():
     put(THERE / 'own/file', b'other')
     assert error_after_outage(by_own) is None
     assert (committed('own/file'), committed('own.moved/file')) == (b'newer', b'old')
+
+
+def moved_out_of_sight():
+    """The key may only search the directory. So the mount hears of a removal, but still has the file."""
+    os.mkdir(THERE / 'secret', 0o711)
+    make_files('file')
+    os.chmod(THERE / 'file', 0o666)
+    call, = lose_repetitions('file')
+    cut_link()
+    os.rename(THERE / 'file', THERE / 'secret/file')
+    put(THERE / 'file', b'other')
+    os.chmod(THERE / 'file', 0o666)
+    assert error_after_outage(call) is None
+    assert (committed('file'), committed('secret/file')) == (b'newer', b'old')
 
 
 def session_lost():

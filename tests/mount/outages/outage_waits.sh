@@ -28,9 +28,10 @@ start_ensemble 1
 start_mount "$WORK/other" -o $patient
 OTHER_WORKER=$(worker_of "$(mount_pid "$WORK/other")")
 export OTHER_WORKER
-mkdir "$WORK"/{writer,reader}
+mkdir "$WORK"/{writer,reader,user}
 ctl grant --key-out "$WORK/writer/mount.key" writer / rw >/dev/null || fail "no key for the writer"
 ctl grant --key-out "$WORK/reader/mount.key" reader / r >/dev/null || fail "no key for the reader"
+ctl grant --as 1000:1000 --key-out "$WORK/user/mount.key" user / rw >/dev/null || fail "no key for the user"
 
 play "calls wait while the link is down, and changes of names fail" link_down $patient
 play "calls wait while the link is silent" link_silent $patient
@@ -41,6 +42,7 @@ play "a call outlasts two outages" two_outages $patient
 KEYS=$WORK/writer play "  also with a granted key and commit=0" two_outages $patient,commit=0
 play "a reader with consistency=open outlasts a change and a reconnect" reader_meets_reconnect $patient,consistency=open
 play "a call after one that has failed meets the changes of an outage" after_lost_repetition session_timeout=300s,op_timeout=5s,outage_wait=300s
+KEYS=$WORK/user play "  also a move into a directory that the key may only search" moved_out_of_sight $patient
 play "a wait outlasts the session, and only the holder is fenced" session_lost session_timeout=4s,outage_wait=300s
 play "calls fail at op_timeout after the outage began" wait_ends session_timeout=300s,op_timeout=4s
 play "outage_wait=2s ends the wait early" wait_ends $patient,outage_wait=2s
