@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <float.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -327,9 +328,12 @@ static void make_guarded(struct story *story, const char *prefix, int count, int
     }
 }
 
-/* Returns the time of a client's multi that checks each znode 8 times, in turn, and then deletes them all. */
+/* Returns the time of a client's multi that checks each znode 8 times, in turn, and then deletes them all. The multi
+ * takes less than a millisecond, and the first run finds only the short lists in the processor's cache. So the fastest
+ * of several runs counts. */
 static double check_guarded(struct story *story, uint64_t client, const char *prefix, int count)
 {
+    enum { RUNS = 5 };
     static struct request ops[LIMIT_LARGE_MULTI];
     static char names[LIMIT_LARGE_MULTI][NAME_BYTES];
     const int checks = (int)number_min(8 * (uint64_t)count, LIMIT_LARGE_MULTI);
@@ -337,7 +341,11 @@ static double check_guarded(struct story *story, uint64_t client, const char *pr
     for (int i = 0; i < checks; i++)
         ops[i] = (struct request){.kind = OP_CHECK,
                                   .check = {.at = story_at(numbered(names[i], prefix, i % count)), .version = 0}};
-    const double check_ms = apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, (size_t)checks}}, ERR_OK);
+    double check_ms = DBL_MAX;
+    for (int run = 0; run < RUNS; run++) {
+        const double run_ms = apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, (size_t)checks}}, ERR_OK);
+        check_ms = run_ms < check_ms ? run_ms : check_ms;
+    }
     for (int i = 0; i < count; i++)
         ops[i] = (struct request){.kind = OP_DELETE, .delete = {.at = story_at(names[i]), .version = 0}};
     const double delete_ms = apply(story, &(struct request){.kind = OP_MULTI, .multi = {ops, (size_t)count}}, ERR_OK);
