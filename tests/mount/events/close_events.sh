@@ -55,6 +55,7 @@ fi
 check "pactctl watch shows no change for a close" test "$(grep -c 'timed$' "$WORK/changes")" -le 2
 
 position() { getfattr --absolute-names --only-values -n user.pact.mzxid "$a/$1"; }
+stop_reloads # Each reload takes a transaction of its own.
 echo one >"$a/plain"
 before=$(position plain)
 echo two >"$a/plain"
