@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/little_endian.h"
+#include "proto/net/link/static_keys.h"
 
 /* The payload of HELLO is the name of the client's key. That of HELLO_ACK is the link's id, and zeros. */
 enum { NAME_BYTES = sizeof(uint64_t), ACK_PAYLOAD_BYTES = 2 * sizeof(uint64_t) };
@@ -125,7 +126,7 @@ static void expect_client(const struct link_keys *own, uint64_t name, const uint
     if (name == KEY_OF_REPLICA)
         keys_come_as_replica(own, &shared);
     derive_secrets(&shared, secrets);
-    crypto_scalarmult_base(expected, secrets->s);
+    static_public_key(secrets->s, expected);
     sodium_memzero(&shared, sizeof shared);
 }
 

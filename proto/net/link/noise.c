@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/little_endian.h"
+#include "proto/net/link/static_keys.h"
 
 enum { DHLEN = NOISE_KEY_BYTES, HASHLEN = NOISE_HASH_BYTES, BLOCKLEN = 128 };
 
@@ -136,15 +137,25 @@ static void read_e(struct noise *noise, const uint8_t message[DHLEN])
 static void write_s(struct noise *noise, uint8_t message[DHLEN + NOISE_TAG_BYTES])
 {
     uint8_t public_key[DHLEN];
-    crypto_scalarmult_curve25519_base(public_key, noise->s);
+    static_public_key(noise->s, public_key);
     encrypt_and_hash(noise, public_key, DHLEN, message);
 }
 
-/* Computes MixKey(DH(secret, public_key)), for the tokens ee, es, se and ss. */
+/* Computes MixKey(DH(secret, public_key)), for the tokens ee, es and se. */
 static bool mix_dh(struct noise *noise, const uint8_t secret[DHLEN], const uint8_t public_key[DHLEN])
 {
     uint8_t shared[DHLEN];
     if (crypto_scalarmult_curve25519(shared, secret, public_key) != 0)
+        return false;
+    mix_key(noise, shared);
+    sodium_memzero(shared, sizeof shared);
+    return true;
+}
+
+static bool mix_ss(struct noise *noise)
+{
+    uint8_t shared[DHLEN];
+    if (!static_shared_secret(noise->s, noise->rs, shared))
         return false;
     mix_key(noise, shared);
     sodium_memzero(shared, sizeof shared);
@@ -175,7 +186,7 @@ bool noise_write_first(struct noise *noise, const uint8_t *payload, size_t len, 
     if (!mix_dh(noise, noise->e, noise->rs))
         return false;
     write_s(noise, message + AT_STATIC);
-    if (!mix_dh(noise, noise->s, noise->rs))
+    if (!mix_ss(noise))
         return false;
     encrypt_and_hash(noise, payload, len, message + AT_FIRST_PAYLOAD);
     return true;
@@ -188,7 +199,7 @@ bool noise_read_first(struct noise *noise, const uint8_t *message, size_t len, u
         return false;
     if (!decrypt_and_hash(noise, message + AT_STATIC, DHLEN, noise->rs))
         return false;
-    if (!mix_dh(noise, noise->s, noise->rs))
+    if (!mix_ss(noise))
         return false;
     return decrypt_and_hash(noise, message + AT_FIRST_PAYLOAD, len, payload);
 }
