@@ -10,7 +10,8 @@
  * 4. No more of a lane is sent and not acknowledged than its window admits (window.h). A carrier must be able to hold
  *    LINK_CARRIED_BYTES: a carrier that is full drops frames silently.
  * 5. A frame that fails its seal counts as lost. The gap shows with the next frame, at the latest with a ping.
- * 6. The secrets of a handshake are erased when the handshake ends, and the keys of a link when the link ends.
+ * 6. The secrets of a handshake are erased when the handshake ends, and the keys of a link when the link ends. Only
+ *    what follows from the static keys alone stays (static_keys.h).
  *
  *   state    client                                    replica
  *   CLOSED   link_close was called                     no HELLO yet, or the last link has ended
