@@ -1,4 +1,5 @@
 /* read.c - one znode as readers see it. Nothing here looks into the tables of the tree. */
+#include "proto/base/number.h"
 #include "replica/state/internal.h"
 
 uint64_t node_name_id(const struct node *node)
@@ -37,7 +38,8 @@ static void stat_directory(const struct node *node, struct node_stat *stat)
     stat->subdirs = directory->subdirs;
     stat->unborn_children = directory->unborn_children;
     stat->sequence = directory->attr.sequence;
-    stat->subtree_bytes = directory->subtree_bytes;
+    /* A view may not have the sums yet, and its readers subtract the directory's own data. */
+    stat->subtree_bytes = number_max(directory->subtree_bytes, stat->size);
     stat->subtree_nodes = directory->subtree_nodes;
     stat->max_bytes = directory->attr.max_bytes;
     stat->max_nodes = directory->attr.max_nodes;

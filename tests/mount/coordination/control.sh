@@ -124,6 +124,14 @@ for text in 'BYTES 5000 Nodes 5' 'bytes=5000 nodes=5' $'nodes: 5\r\nbytes: 5000\
     echo "$text" >d/.pact/quota
     check "typed as '${text@Q}'" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 5000 nodes 5 "
 done
+stop_reloads
+exec 3>d/.pact/quota
+"$PACT_BIN/pactfs" --reload "$a" 3>&- || fail "the mount is not reloaded"
+echo 'bytes 4500 nodes 5' >&3
+exec 3>&-
+check "written after a reload, in a directory with data" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 4500 nodes 5 "
+start_reloads "$a"
+start_reloads "$b"
 echo 'bytes 1.5 MiB nodes 5' >d/.pact/quota
 check "a size with a unit" test "$(tr '\n' ' ' <d/.pact/quota)" == "bytes 1572864 nodes 5 "
 : >d/.pact/quota
