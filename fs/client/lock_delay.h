@@ -6,7 +6,7 @@
 #define PACT_CLIENT_LOCK_DELAY_H
 
 #if PACT_CHECKS
-/* Now and then, it sleeps for up to 10 ms. It keeps errno, and is no cancellation point. */
+/* Now and then, it sleeps for up to 10 ms. It keeps errno. */
 void lock_delay(void) __attribute__((noinline));
 #else
 #define lock_delay() ((void)0)

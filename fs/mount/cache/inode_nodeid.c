@@ -58,7 +58,7 @@ bool inode_reply(fuse_req_t req, const struct fuse_entry_param *entry, const str
     struct mount *mount = mount_of(req); /* The reply frees req. */
     struct fuse_entry_param sent = *entry;
     sent.ino = inodes_nodeid(mount->inodes, entry->ino);
-    const int error = created ? fuse_reply_create(req, &sent, created) : fuse_reply_entry(req, &sent);
+    const int error = created ? send_reply_create(req, &sent, created) : send_reply_entry(req, &sent);
     if (error && alias_is(sent.ino))
         inodes_forget_alias(mount->inodes, alias_resolve(sent.ino), 1);
     else if (error)

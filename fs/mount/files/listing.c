@@ -77,7 +77,7 @@ void listing_reply_add(struct listing_reply *reply, const char *name, const stru
 
 bool listing_reply_send(struct listing_reply *reply)
 {
-    const bool is_sent = fuse_reply_buf(reply->req, reply->buffer, reply->len) == 0;
+    const bool is_sent = send_reply_buf(reply->req, reply->buffer, reply->len) == 0;
     free(reply->buffer);
     return is_sent;
 }

@@ -3,9 +3,9 @@
 #ifndef PACT_LISTING_H
 #define PACT_LISTING_H
 
-#define FUSE_USE_VERSION 314
-#include <fuse_lowlevel.h>
 #include <stdbool.h>
+
+#include "fs/mount/base/send_reply.h"
 
 struct listing;
 struct listing *listing_new(void);          /* never NULL */

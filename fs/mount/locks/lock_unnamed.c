@@ -125,7 +125,7 @@ static void end_wait(fuse_req_t req, void *arg)
         drop_lock(locks, waiter);
     locks_leave(locks);
     if (waits)
-        fuse_reply_err(req, EINTR);
+        send_reply_err(req, EINTR);
 }
 
 static struct lock_info info_of(const struct op_lock *op)

@@ -93,7 +93,7 @@ static void finish_open_sync(struct call *call, const struct result *result)
         reply_code(call->req, result->code);
     } else if (result->code == ERR_OK && !opening->current && routes_have_moved(call->mount, &opening->trail)) {
         retry_expect(call->req, sync->id);
-        fuse_reply_err(call->req, ESTALE);
+        send_reply_err(call->req, ESTALE);
     } else if (has_lost_rights(call, sync)) {
         reply_code(call->req, ERR_ACCESS);
     } else {
@@ -125,7 +125,7 @@ void close_to_open_sync(fuse_req_t req, struct opening *opening, uint64_t id, vo
 static void repeat_call(fuse_req_t req, uint64_t id)
 {
     retry_expect(req, id);
-    fuse_reply_err(req, ESTALE);
+    send_reply_err(req, ESTALE);
 }
 
 struct refusal_sync {

@@ -36,13 +36,13 @@ void op_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned command, void *arg, struc
     const bool is_data = control_is(ino) && control_kind(ino) == CONTROL_DATA && !(fi->fh & GHOST_FH);
     struct handle *handle = command == KEEP_IOCTL && is_data ? handle_lock(mount_of(req), fi->fh) : NULL;
     if (!handle) {
-        fuse_reply_err(req, ENOSYS);
+        send_reply_err(req, ENOSYS);
         return;
     }
     const int code = handle->ino == ino ? keep_directory(req, handle) : ERR_INVALID;
     handle_unlock(handle);
     if (code == ERR_OK)
-        fuse_reply_ioctl(req, 0, NULL, 0);
+        send_reply_ioctl(req, 0, NULL, 0);
     else
         reply_code(req, code);
 }

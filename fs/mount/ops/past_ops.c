@@ -119,7 +119,7 @@ static void reply_name(const struct past_call *call, const struct past_tree *tre
     struct fuse_entry_param entry = {.attr_timeout = KEEP_S};
     get_attr_of(call, tree, ino, &entry.attr);
     entry.ino = entry.attr.st_ino;
-    fuse_reply_entry(call->req, &entry);
+    send_reply_entry(call->req, &entry);
 }
 
 static void answer_moment(const struct past_call *call, const struct past_tree *tree)
@@ -147,7 +147,7 @@ static void answer_getattr(const struct past_call *call, const struct past_tree 
     if (!get_told(call, tree, &item))
         return;
     get_attr_of(call, tree, call->ino, &attr);
-    fuse_reply_attr(call->req, &attr, KEEP_S);
+    send_reply_attr(call->req, &attr, KEEP_S);
 }
 
 static void answer_access(const struct past_call *call, const struct past_tree *tree)
@@ -166,7 +166,7 @@ static void answer_readlink(const struct past_call *call, const struct past_tree
     const size_t len = item.node.data.len < sizeof target ? item.node.data.len : sizeof target - 1;
     memcpy(target, item.node.data.at, len);
     target[len] = 0;
-    fuse_reply_readlink(call->req, target);
+    send_reply_readlink(call->req, target);
 }
 
 /* --- contents --- */
@@ -184,7 +184,7 @@ static void answer_open(const struct past_call *call, const struct past_tree *tr
     if (code != ERR_OK)
         reply_code(call->req, code);
     else
-        fuse_reply_open(call->req, &fi);
+        send_reply_open(call->req, &fi);
 }
 
 static void answer_read(const struct past_call *call, const struct past_tree *tree)
@@ -196,7 +196,7 @@ static void answer_read(const struct past_call *call, const struct past_tree *tr
     const struct bytes data = content_of(call->ino, &item, room);
     const size_t from = (size_t)call->offset < data.len ? (size_t)call->offset : data.len;
     const size_t len = data.len - from < call->size ? data.len - from : call->size;
-    fuse_reply_buf(call->req, (const char *)data.at + from, len);
+    send_reply_buf(call->req, (const char *)data.at + from, len);
 }
 
 /* Offsets are those of entry_at. */
@@ -404,7 +404,7 @@ static void route_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
 static void route_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
 {
     if (past_is(ino))
-        fuse_reply_lock(req, &(struct flock){.l_type = F_UNLCK});
+        send_reply_lock(req, &(struct flock){.l_type = F_UNLCK});
     else
         living->getlk(req, ino, fi, lock);
 }

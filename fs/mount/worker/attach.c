@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/fuse.h>
 #include <linux/magic.h>
 #include <poll.h>
 #include <spawn.h>
@@ -18,7 +17,6 @@
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
-#include "fs/mount/base/kernel.h"
 #include "fs/mount/base/log.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/commit/announce.h"
@@ -27,6 +25,7 @@
 #include "fs/mount/ops/past_ops.h"
 #include "fs/mount/ops/txn/txn_file.h"
 #include "fs/mount/ops/versions/version_ops.h"
+#include "fs/mount/worker/inflow_route.h"
 #include "fs/mount/worker/root_mount.h"
 #include "fs/mount/worker/start.h"
 #include "proto/os/mountinfo.h"
@@ -42,37 +41,6 @@ static void on_init(void *arg, struct fuse_conn_info *conn)
                  (plus | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_EXPORT_SUPPORT | FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO |
                   FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
     conn->max_background = 64;
-}
-
-static unsigned long read_setting(const char *path)
-{
-    unsigned long value = 0;
-    FILE *file = fopen(path, "re");
-    if (file && fscanf(file, "%lu", &value) != 1)
-        value = 0;
-    if (file)
-        fclose(file);
-    return value;
-}
-
-/* If the administrator has set a timeout for all of FUSE, one call that waits longer, such as for a lock, ends the
- * whole mount. A file system may ask for a different timeout, so we ask for the longest. Without that setting there is
- * no timeout. */
-static void ask_for_longest_timeout(struct fuse_init_out *out)
-{
-    const uint16_t longest_s = UINT16_MAX;
-    if (!read_setting("/proc/sys/fs/fuse/default_request_timeout"))
-        return;
-    /* request_timeout, which Debian 12's header does not have, follows max_stack_depth. */
-    memcpy((char *)out + offsetof(struct fuse_init_out, flags2) + 8, &longest_s, sizeof longest_s);
-    out->flags2 |= REQUEST_TIMEOUT_IN_FLAGS2;
-}
-
-void attach_complete_init(struct fuse_init_out *out)
-{
-    out->flags |= FUSE_INIT_EXT;
-    out->flags2 |= DIRECT_IO_ALLOW_MMAP_IN_FLAGS2;
-    ask_for_longest_timeout(out);
 }
 
 static const struct fuse_lowlevel_ops operations = {
@@ -145,15 +113,16 @@ struct fuse_session *attach_session(const struct mount_options *options, struct 
 {
     char *list = join_options(options), *argv[] = {"pactfs", "-o", list, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(3, argv);
-    static struct fuse_lowlevel_ops announcing, transacting, living, ordinary;
+    static struct fuse_lowlevel_ops announcing, transacting, living, ordinary, routed;
     announcing = announce_route(&operations);
     transacting = txn_route(&announcing);
     living = ghost_route(&transacting);
     ordinary = past_route(&living);
-    struct fuse_lowlevel_ops routed = options->versioned ? version_route(&ordinary) : ordinary;
+    routed = options->versioned ? version_route(&ordinary) : ordinary;
     if (!lists_attributes(options))
         routed.readdirplus = NULL;
-    struct fuse_session *session = fuse_session_new(&args, &routed, sizeof routed, mount);
+    const struct fuse_lowlevel_ops admitting = inflow_route(&routed);
+    struct fuse_session *session = fuse_session_new(&args, &admitting, sizeof admitting, mount);
     fuse_opt_free_args(&args);
     free(list);
     return session;
@@ -310,7 +279,8 @@ void mount_detach(struct fuse_session *attached, const struct mount_options *opt
     if ((root || is_adopted) && !keep)
         attach_unmount(attached, options->mountpoint, options->handover->device);
     if ((!root && !keep) || is_gone(attached)) {
-        fuse_session_unmount(attached);
+        if (!is_adopted)
+            fuse_session_unmount(attached);
         fuse_session_destroy(attached);
         return;
     }

@@ -5,13 +5,9 @@
 #include "fs/mount/base/mount.h"
 
 struct mount_options;
-struct fuse_init_out;
 
 /* Creates a session that is not mounted yet. Returns NULL on failure, after libfuse has printed why. */
 struct fuse_session *attach_session(const struct mount_options *options, struct mount *mount);
-
-/* Adds to libfuse's answer to INIT what libfuse cannot express. */
-void attach_complete_init(struct fuse_init_out *out);
 
 /* Gives the session the /dev/fuse descriptor of an existing mount; the session then owns it. Returns 0 or libfuse's
  * error. */

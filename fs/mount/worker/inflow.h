@@ -19,16 +19,21 @@ struct inflow;
 struct inflow *inflow_new(const struct mount *mount);
 void inflow_free(struct inflow *inflow);
 
-/* --- a thread of libfuse calls these three in turn --- */
+/* --- a thread of the loop calls these in turn --- */
 
 void inflow_handled(struct inflow *inflow);
-/* Returns when the thread may read the device. It is a cancellation point. */
+/* Returns when the thread may read the device, or at the signal once mount->has_ended. */
 void inflow_await(struct inflow *inflow);
-/* `request` is NULL if the read has failed. */
+/* Borrows the request until inflow_handled. It is NULL if the read has failed. */
 void inflow_received(struct inflow *inflow, const struct fuse_in_header *request);
+/* Tells that libfuse passes that request to a handler as `req`. libfuse answers all other requests at once. */
+void inflow_admit(struct inflow *inflow, fuse_req_t req);
 
-/* Call this after the answer has been written. */
-void inflow_answered(struct inflow *inflow, uint64_t unique);
+/* --- any thread calls these before and after it writes an answer --- */
+
+/* Sets *unique to the kernel's number of the request. */
+struct kernel_request *inflow_answering(struct inflow *inflow, fuse_req_t req, uint64_t *unique);
+void inflow_answered(struct inflow *inflow, struct kernel_request *request); /* Frees the request. */
 
 /* --- a reload --- */
 

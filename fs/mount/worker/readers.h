@@ -28,7 +28,7 @@ struct readers {
 };
 
 void readers_init(struct readers *readers);
-/* Returns when the calling thread is to read the device. It is a cancellation point. */
+/* Returns when the calling thread is to read the device. */
 void readers_await(struct readers *readers, int device);
 /* Notes that the calling thread has read a request made by the thread `caller`. The kernel's own requests, such as
  * RELEASE, have 0. */

@@ -12,10 +12,13 @@
 #include "fs/mount/worker/saver.h"
 #include "fs/mount/worker/start.h"
 
+enum { LOOP_THREADS = 4 };
+
 struct serving {
     struct mount mount; /* It comes first, so that one pointer serves for both structures. */
     const struct mount_options *options;
-    pthread_t loop;
+    pthread_t threads[LOOP_THREADS];
+    unsigned thread_count; /* How many of them run. */
     struct readers readers;
     struct inflow *inflow;
     struct drain drain;
@@ -26,11 +29,7 @@ struct serving {
     struct saved_file *saved_file; /* These two are NULL without cache=FILE. */
     struct saver *saver;
     bool woke_path_units; /* systemd was told that the mount serves its saved view. Only the client thread uses it. */
-    bool looping;
-    _Atomic bool has_left_loop;
-    struct early *early;        /* NULL unless the mount was served before the tree had arrived. */
-    bool replays_init;          /* A previous worker has answered INIT. */
-    _Atomic bool init_answered; /* This worker has sent its reply to INIT. */
+    struct early *early;  /* NULL unless the mount was served before the tree had arrived. */
     /* The mount serves, or has begun to wait. Until then the starting command reports problems itself. */
     _Atomic bool in_use;
     bool backgrounded; /* options->waits has been called. */

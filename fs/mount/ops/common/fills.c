@@ -54,7 +54,7 @@ static void send_fill(struct fill *fill)
 {
     if (fill->fd >= 0)
         close(fill->fd);
-    fuse_reply_buf(fill->req, fill->bytes.at, fill->bytes.len);
+    send_reply_buf(fill->req, fill->bytes.at, fill->bytes.len);
     free((void *)fill->bytes.at);
     free(fill);
 }
@@ -147,7 +147,7 @@ void fills_free(struct fills *fills)
 
 /* --- the handlers --- */
 
-/* The handler must not wait itself, because the ghost's request needs one of the few threads of libfuse. */
+/* The handler must not wait itself, because the ghost's request needs one of the few FUSE threads. */
 static bool hand_over(struct fills *fills, struct fill *fill)
 {
     mutex_lock(&fills->lock);

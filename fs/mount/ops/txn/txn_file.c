@@ -147,7 +147,7 @@ static void reply_result(fuse_req_t req, struct txn_file *file, uint64_t offset,
     if (code != ERR_OK)
         reply_code(req, code);
     else
-        fuse_reply_buf(req, piece, len);
+        send_reply_buf(req, piece, len);
     free(piece);
 }
 
@@ -201,7 +201,7 @@ static void open_txn(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     mutex_unlock(&lock);
     if (code != ERR_OK)
         reply_code(req, code);
-    else if (fuse_reply_open(req, fi))
+    else if (send_reply_open(req, fi))
         forget_txn(fi->fh);
 }
 

@@ -45,13 +45,13 @@ static void reply_shown(struct mount *mount, fuse_req_t req, const char *name)
     entry.ino = touch && !strcmp(name, touch->name) ? touch->id : 0;
     mutex_unlock(&thread->lock);
     if (!versions_count(mount->versions, entry.ino, &version)) {
-        fuse_reply_err(req, ENOENT);
+        send_reply_err(req, ENOENT);
         return;
     }
     entry.attr_timeout = describe_version(mount, &version, &entry.attr);
     if (removes)
         entry.attr.st_nlink = links_before_removal(mount, version.stat.id);
-    if (fuse_reply_entry(req, &entry))
+    if (send_reply_entry(req, &entry))
         versions_forget(mount->versions, entry.ino, 1);
 }
 
@@ -63,7 +63,7 @@ bool ghost_versions_look_up(struct mount *mount, fuse_req_t req, fuse_ino_t pare
     }
     if (parent != control_ino(CONTROL_DIRECTORY, mount->root) || strcmp(name, VERSIONS_DIRECTORY_NAME) != 0)
         return false;
-    fuse_reply_entry(req, &(struct fuse_entry_param){.ino = VERSIONS_DIRECTORY,
+    send_reply_entry(req, &(struct fuse_entry_param){.ino = VERSIONS_DIRECTORY,
                                                      .attr = versions_directory_attr(),
                                                      .attr_timeout = VERSIONS_KEEP_S});
     return true;
@@ -74,9 +74,9 @@ void ghost_versions_attr(struct mount *mount, fuse_req_t req, fuse_ino_t ino)
     struct stat attr = versions_directory_attr();
     struct version version;
     if (ino == VERSIONS_DIRECTORY)
-        fuse_reply_attr(req, &attr, VERSIONS_KEEP_S);
+        send_reply_attr(req, &attr, VERSIONS_KEEP_S);
     else if (versions_get(mount->versions, ino, &version))
-        fuse_reply_attr(req, &attr, describe_version(mount, &version, &attr));
+        send_reply_attr(req, &attr, describe_version(mount, &version, &attr));
     else
-        fuse_reply_err(req, ESTALE);
+        send_reply_err(req, ESTALE);
 }

@@ -42,7 +42,7 @@ static void reply_version(fuse_req_t req, const struct version *version, bool ke
                                      .attr_timeout = version->is_fixed ? VERSIONS_KEEP_S : 0,
                                      .entry_timeout = version->is_cached && keeps_name ? VERSIONS_KEEP_S : 0};
     inode_attr(mount, &version->stat, &entry.attr);
-    if (fuse_reply_entry(req, &entry))
+    if (send_reply_entry(req, &entry))
         versions_forget(mount->versions, version->ino, 1);
 }
 
@@ -229,7 +229,7 @@ static void reply_unversioned_attr(fuse_req_t req, fuse_ino_t ino)
     cache_begin_read(mount->cache);
     const int code = lookup_attr(mount, req, ino, &attr, &keep_s);
     if (code == ERR_OK)
-        fuse_reply_attr(req, &attr, keep_s > 0 ? VERSIONS_KEEP_S : 0);
+        send_reply_attr(req, &attr, keep_s > 0 ? VERSIONS_KEEP_S : 0);
     else
         reply_code(req, code);
     cache_end_read(mount->cache);
@@ -440,34 +440,34 @@ static void sync_any_directory(fuse_req_t req, fuse_ino_t ino, int datasync, str
 static void release_created(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     (void)ino, (void)fi;
-    fuse_reply_err(req, 0);
+    send_reply_err(req, 0);
 }
 
 /* After ENOSYS the kernel never sends OPEN or FLUSH again. */
 static void refuse_for_good(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     (void)ino, (void)fi;
-    fuse_reply_err(req, ENOSYS);
+    send_reply_err(req, ENOSYS);
 }
 
 static void allocate_nothing(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset, off_t len,
                              struct fuse_file_info *fi)
 {
     (void)ino, (void)mode, (void)offset, (void)len, (void)fi;
-    fuse_reply_err(req, mount_ghost(mount_of(req), req) ? 0 : EROFS);
+    send_reply_err(req, mount_ghost(mount_of(req), req) ? 0 : EROFS);
 }
 
 /* The mount never hears of a close, so it could not release a lock. */
 static void refuse_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
 {
     (void)ino, (void)fi, (void)lock;
-    fuse_reply_err(req, ENOLCK);
+    send_reply_err(req, ENOLCK);
 }
 
 static void refuse_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock, int sleep)
 {
     (void)ino, (void)fi, (void)lock, (void)sleep;
-    fuse_reply_err(req, ENOLCK);
+    send_reply_err(req, ENOLCK);
 }
 
 static void refuse_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int op)
@@ -477,7 +477,7 @@ static void refuse_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *
     if (versions_get(mount_of(req)->versions, ino, &version) && control_is(version.stat.id) &&
         control_kind(version.stat.id) == CONTROL_TURN)
         line_log_refusal(mount_of(req), control_id(version.stat.id), "the mount is read-only");
-    fuse_reply_err(req, ENOLCK);
+    send_reply_err(req, ENOLCK);
 }
 
 /* Only ghosts find VERSIONS_DIRECTORY. */

@@ -116,7 +116,7 @@ static void answer_with_attr(const struct reading *reading, int code)
         return;
     }
     inode_attr(mount, &version.stat, &attr);
-    fuse_reply_attr(reading->req, &attr, VERSIONS_KEEP_S);
+    send_reply_attr(reading->req, &attr, VERSIONS_KEEP_S);
 }
 
 void version_getattr(fuse_req_t req, fuse_ino_t ino)
@@ -154,7 +154,7 @@ static void answer_with_bytes(const struct reading *reading, int code)
     size_t len;
     char *bytes = copy_bytes(reading, code, &len);
     if (bytes)
-        fuse_reply_buf(reading->req, bytes, len);
+        send_reply_buf(reading->req, bytes, len);
     free(bytes);
 }
 
@@ -163,7 +163,7 @@ static void answer_with_target(const struct reading *reading, int code)
     size_t len;
     char *target = copy_bytes(reading, code, &len);
     if (target)
-        fuse_reply_readlink(reading->req, target);
+        send_reply_readlink(reading->req, target);
     free(target);
 }
 

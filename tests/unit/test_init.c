@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "fs/mount/base/handover.h"
-#include "fs/mount/worker/resend.h"
+#include "fs/mount/worker/init.h"
 
 enum { BEFORE_5_17 = 16, INIT_BYTES = 64, RESEND_IN_FLAGS2 = 1 << (39 - 32) };
 
@@ -22,18 +22,17 @@ static struct handover *receive_init(uint32_t body_len, uint32_t flags2)
         struct fuse_init_in init;
     } sent = {.head = {.len = (uint32_t)sizeof sent.head + body_len, .opcode = FUSE_INIT, .unique = 2},
               .init = {.major = 7, .minor = 31, .flags = FUSE_ASYNC_READ, .flags2 = flags2}};
-    struct mount mount = {.handover = handover_map(-1)};
-    char got[256];
+    struct handover *handover = handover_map(-1);
     int ends[2];
-    assert_non_null(mount.handover);
+    assert_non_null(handover);
     assert_int_equal(pipe(ends), 0);
     assert_int_equal(write(ends[1], &sent, sent.head.len), sent.head.len);
-    assert_int_equal(resume_receive(ends[0], got, sizeof got, &mount), sent.head.len);
+    assert_true(init_receive(handover, ends[0]));
     close(ends[0]);
     close(ends[1]);
-    assert_memory_equal(mount.handover->init, &sent, sent.head.len);
-    assert_int_equal(mount.handover->init_len, sent.head.len);
-    return mount.handover;
+    assert_memory_equal(handover->init, &sent, sent.head.len);
+    assert_int_equal(handover->init_len, sent.head.len);
+    return handover;
 }
 
 static void a_short_one_of_an_older_kernel(void **state)
