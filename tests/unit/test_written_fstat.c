@@ -2,7 +2,7 @@
 #include "tests/support/written_world.h"
 
 enum { OLD_BYTES = 8, NEW_BYTES = 12, ENOUGH_BYTES = 100 };
-enum way { BY_READ, BY_PREAD };
+enum way { BY_READ, BY_READ_OF_SAME_NUMBER, BY_PREAD };
 
 static struct descriptor *open_reader(size_t number, int32_t pid)
 {
@@ -15,6 +15,7 @@ static uint64_t read_at(struct descriptor *reader, uint64_t offset, enum way way
     struct visit visit = {.family = world_actor_of(PARENT).family, .names_offset = way == BY_PREAD};
     struct data *data;
     visit.names_offset &= written_needs_kind_of_read(reader, &visit.family);
+    visit.follows_fstat = way == BY_READ_OF_SAME_NUMBER && written_needs_kind_of_read(reader, &visit.family);
     assert_int_equal(written_read(machine, reader, &visit, offset, ENOUGH_BYTES, &data), ERR_OK);
     const uint64_t size = data_size(data);
     data_unref(data);
@@ -84,6 +85,14 @@ static void a_pread_confirms_the_fstat(void **unused)
     assert_int_equal(read_at(reader, OLD_BYTES, BY_PREAD), NEW_BYTES);
 }
 
+static void so_does_a_read_under_the_same_number(void **unused)
+{
+    (void)unused;
+    struct descriptor *reader = reader_at_old_end(PARENT);
+    fstat_at(reader, 0);
+    assert_int_equal(read_at(reader, OLD_BYTES, BY_READ_OF_SAME_NUMBER), NEW_BYTES);
+}
+
 static void a_seek_to_the_end_needs_no_confirmation(void **unused)
 {
     (void)unused;
@@ -120,6 +129,7 @@ int main(void)
         CASE(nor_does_it_from_the_end_of_the_new_version),
         CASE(its_own_fstat_moves_a_follower_on),
         CASE(a_pread_confirms_the_fstat),
+        CASE(so_does_a_read_under_the_same_number),
         CASE(a_seek_to_the_end_needs_no_confirmation),
         CASE(a_hidden_callers_fstat_needs_no_confirmation),
         CASE(the_only_reader_of_a_process_needs_no_confirmation),

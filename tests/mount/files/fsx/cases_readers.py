@@ -393,11 +393,11 @@ def reused_number(scene):
 
 
 @case(6, 'a follower by fstat and {how} with a second descriptor gets a {sizes} version', local=True,
-      how=('read', 'pread', 'sendfile'), sizes=('longer', 'shorter'))
+      how=('read', 'pread', 'read after pread', 'sendfile'), sizes=('longer', 'shorter'))
 def follower_with_sibling(scene, how, sizes):
     """Only read(2) leaves the descriptor's position at the end, so the other ways look like another thread's fstat(2)."""
     def fetch(offset):
-        if how == 'read':
+        if how.startswith('read'):
             reader(os.lseek, fd, offset, SEEK_SET)
             return reader(os.read, fd, 1 << 20)
         return reader(os.pread if how == 'pread' else calls.read_by_sendfile, fd, 1 << 20, offset)
