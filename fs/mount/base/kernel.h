@@ -11,6 +11,7 @@ enum {
     DIRECT_IO_ALLOW_MMAP_IN_FLAGS2 = 1u << (36 - 32), /* Linux 6.6 */
     HAS_RESEND_IN_FLAGS2 = 1u << (39 - 32),           /* Linux 6.9 */
     REQUEST_TIMEOUT_IN_FLAGS2 = 1u << (42 - 32),      /* Linux 6.15 */
+    HAS_SYNCFS_IN_FLAGS2 = 1u << (44 - 32),           /* Protocol 7.47 */
     MOVE_BENEATH = 0x200,                             /* MOVE_MOUNT_BENEATH, of Linux 6.5 */
 };
 

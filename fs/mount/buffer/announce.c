@@ -98,7 +98,7 @@ static bool must_precede(const struct pending_version *version, const struct ann
         version->author_count == (pending_has_author(version, family_process(family)) ? 1u : 0u))
         return false;
     /* A close will commit such a file. On a busy mount, announcements would otherwise show half of every rewrite. */
-    if (version->by_open || WRITTEN_BUG(ONLY_OWN_BUFFERS))
+    if ((version->by_open && !announcement->syncs) || WRITTEN_BUG(ONLY_OWN_BUFFERS))
         return is_written_by(version, family) || is_seen_by(version, family);
     return true;
 }

@@ -31,7 +31,7 @@ static const char *const names[KINDS] = {
     [FUSE_GETLK] = "getlk",     [FUSE_SETLK] = "setlk",       [FUSE_SETLKW] = "setlkw",
     [FUSE_ACCESS] = "access",   [FUSE_CREATE] = "create",     [FUSE_INTERRUPT] = "interrupt",
     [FUSE_IOCTL] = "ioctl",     [FUSE_POLL] = "poll",         [FUSE_FALLOCATE] = "fallocate",
-    [FUSE_LSEEK] = "lseek",
+    [FUSE_LSEEK] = "lseek",     [FUSE_SYNCFS] = "syncfs",
 };
 
 struct calls *calls_new(void)

@@ -19,8 +19,9 @@ struct losses {
     struct alarm summary; /* It comes first, and is set while `unlogged` is not 0. */
     _Atomic uint64_t buffers, bytes, unlogged;
     uint64_t period_ends_ms;
-    unsigned lines;     /* How many losses were logged in this period. */
-    uint64_t displaced; /* How many kept errors have made room for others. */
+    unsigned lines;             /* How many losses were logged in this period. */
+    uint64_t displaced;         /* How many kept errors have made room for others. */
+    bool has_new, has_reported; /* For losses_report_any: is there a loss since its last call, and was there a call? */
 };
 
 struct losses *losses_new(void)
@@ -141,6 +142,7 @@ void losses_log(struct mount *mount, const struct written_loss *loss)
     const struct author *author = &loss->author;
     atomic_fetch_add(&mount->losses->buffers, 1);
     atomic_fetch_add(&mount->losses->bytes, loss->bytes);
+    mount->losses->has_new |= loss->cause != LOSS_BY_KILL;
     if (!take_line(mount))
         return;
     char *writer = author->pid && author->pid != AUTHOR_PID_UNKNOWN
@@ -189,6 +191,16 @@ void losses_keep(struct mount *mount, fuse_ino_t ino, int code)
                LIMIT_LOSSES);
     handover->losses[at] = (struct handover_loss){ino, code};
     atomic_store(&handover->loss_count, count + !is_full);
+}
+
+/* A new worker knows only the losses of closed files, and not whether a syncfs has reported them. */
+int losses_report_any(struct mount *mount)
+{
+    struct losses *losses = mount->losses;
+    const bool has_any = losses->has_new || (!losses->has_reported && atomic_load(&mount->handover->loss_count));
+    losses->has_new = false;
+    losses->has_reported = true;
+    return has_any ? ERR_IO : ERR_OK;
 }
 
 int losses_take(struct mount *mount, fuse_ino_t ino)

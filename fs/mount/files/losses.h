@@ -27,5 +27,7 @@ struct loss_totals losses_totals(const struct losses *losses);
 void losses_keep(struct mount *mount, fuse_ino_t ino, int code);
 /* Returns and forgets that error, or returns ERR_OK. */
 int losses_take(struct mount *mount, fuse_ino_t ino);
+/* Returns ERR_IO if any write was lost since the last such call, and else ERR_OK. The files keep their errors. */
+int losses_report_any(struct mount *mount);
 
 #endif

@@ -20,6 +20,7 @@
 #include "fs/mount/base/log.h"
 #include "fs/mount/events/path_units.h"
 #include "fs/mount/ops/commit/announce.h"
+#include "fs/mount/ops/commit/syncfs.h"
 #include "fs/mount/ops/ghost_route.h"
 #include "fs/mount/ops/ops.h"
 #include "fs/mount/ops/past_ops.h"
@@ -41,6 +42,14 @@ static void on_init(void *arg, struct fuse_conn_info *conn)
                  (plus | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_EXPORT_SUPPORT | FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO |
                   FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS);
     conn->max_background = 64;
+}
+
+static void sync_directory_or_all(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+{
+    if (fi->fh == SYNCFS_FH)
+        op_syncfs(req);
+    else
+        op_fsyncdir(req, ino, datasync, fi);
 }
 
 static const struct fuse_lowlevel_ops operations = {
@@ -68,7 +77,7 @@ static const struct fuse_lowlevel_ops operations = {
     .readdir = op_readdir,
     .readdirplus = op_readdirplus,
     .releasedir = op_releasedir,
-    .fsyncdir = op_fsyncdir,
+    .fsyncdir = sync_directory_or_all,
     .statfs = op_statfs,
     .setxattr = op_setxattr,
     .getxattr = op_getxattr,

@@ -105,6 +105,8 @@ bool init_answer(struct mount *mount, struct fuse_session *session)
         return false;
     reply.out.flags |= FUSE_INIT_EXT;
     reply.out.flags2 |= DIRECT_IO_ALLOW_MMAP_IN_FLAGS2;
+    if (!mount->read_only) /* The kernel ignores a flag that it has not offered. */
+        reply.out.flags2 |= HAS_SYNCFS_IN_FLAGS2;
     ask_for_longest_timeout(&reply.out);
     raw_reply(mount->fuse_fd, reply.header.unique, 0, &reply.out, sizeof reply.out);
     return true;

@@ -11,6 +11,7 @@
 #include "fs/mount/base/pages.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/control/calls.h"
+#include "fs/mount/ops/commit/syncfs.h"
 #include "fs/mount/worker/interrupts.h"
 #include "fs/mount/worker/resend.h"
 #include "proto/os/clock.h"
@@ -48,6 +49,16 @@ static ssize_t next_request(struct serving *serving, struct request_buffer *buff
     return got ? (ssize_t)got : resume_receive(&serving->mount, buffer);
 }
 
+/* libfuse 3.14 does not know SYNCFS. Returns the new length. */
+static size_t translate_syncfs(struct fuse_in_header *in)
+{
+    const struct fuse_fsync_in body = {.fh = SYNCFS_FH};
+    memcpy(in + 1, &body, sizeof body);
+    in->opcode = FUSE_FSYNCDIR;
+    in->len = sizeof *in + sizeof body;
+    return in->len;
+}
+
 static void handle_request(struct serving *serving, struct fuse_in_header *in, size_t len)
 {
     struct mount *mount = &serving->mount;
@@ -56,6 +67,8 @@ static void handle_request(struct serving *serving, struct fuse_in_header *in, s
     pages_note_request(mount->pages, in, len);
     if (in->opcode == FUSE_INTERRUPT)
         interrupts_repeat(mount, in->unique);
+    if (in->opcode == FUSE_SYNCFS)
+        len = translate_syncfs(in);
     fuse_session_process_buf(mount->session, &(struct fuse_buf){.size = len, .mem = in});
 }
 
