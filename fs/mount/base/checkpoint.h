@@ -21,6 +21,7 @@ enum checkpoint_section {
     SECTION_CLAIMS = 2,
     SECTION_SHOWN = 3,
     SECTION_FSTAT = 4,
+    SECTION_CONFLICTS = 5,
     SECTION_END,
 };
 

@@ -204,13 +204,15 @@ def run(near, far, change, call):
     tree(far)
     os.chdir(far + '/d' if call is writes_in_working_directory else '/')
     if near != far:
+        sync(os.path.dirname(far))  # Just after an answer, an open leaves the check of its path to the commit.
         stop_relay()
+    perform = outcome_behind if near != far else outcome
     try:
         if call.__name__.startswith('opened'):
-            result = outcome(lambda top: call(top, lambda: (change(near), os.kill(RELAY, signal.SIGCONT))), far)
+            result = perform(lambda top: call(top, lambda: (change(near), os.kill(RELAY, signal.SIGCONT))), far)
         else:
             change(near)
-            result = outcome_behind(call, far) if near != far else outcome(call, far)
+            result = perform(call, far)
     finally:
         os.kill(RELAY, signal.SIGCONT)
         os.chdir('/')
@@ -219,9 +221,11 @@ def run(near, far, change, call):
 
 
 def opened(flags):
-    """The open comes first. It must return while the relay is stopped, so it has cost no round trip."""
+    """The open comes first. If it returns while the relay is stopped, it has cost no round trip."""
     def call(top, then):
         fd = os.open(top + '/d/f', flags, 0o644)
+        if 'stopped' in states_of(RELAY)[0]:
+            print('an open has not waited')
         then()
         os.write(fd, b'new\n')
         os.fsync(fd)

@@ -24,7 +24,12 @@ check "a hard link that was removed and a symlink that was replaced count as wel
 # These two assume that the kernel follows a path within 250 ms (PATHS in pactfs-semantics(7)).
 timed check "new names are made in the directory that has the path now" cases names
 timed check "unlink and rename act there too, or fail without a change" cases removals
-check "an open that came first needs no round trip, and keeps its file" cases opened
+opens_first() { cases opened | tee "$WORK/opens"; }
+check "an open that came first keeps its file" opens_first
+timed check "just after an answer, it needs no round trip" grep 'has not waited' "$WORK/opens"
+
+# After a pause of 100 ms, an open waits for the relay.
+has_passed_or_waits() { [[ -e $WORK/passed ]] || waits_or_has_exited "$1"; } # PID
 
 echo "# the writer's own host"
 echo old >"$WORK/near/watched"
@@ -32,13 +37,17 @@ sync "$WORK/far"
 inotifywait -m -e create,delete --format '%e %f' "$WORK/far" >"$WORK/events" 2>"$WORK/watching" &
 watcher=$!
 eventually grep -q established "$WORK/watching"
+mkfifo "$WORK/text"
+sync "$WORK/far"
 kill -STOP $relay
 rm "$WORK/near/watched"
-exec 3>"$WORK/far/watched"
+(exec >"$WORK/far/watched" && : >"$WORK/passed" && exec cat "$WORK/text") &
+writer=$!
+eventually has_passed_or_waits $writer
 kill -CONT $relay
 check "a file that is only opened is created after the commit interval" eventually test -e "$WORK/near/watched"
-echo new >&3
-exec 3>&-
+echo new >"$WORK/text"
+wait $writer
 created_last() { [[ $(tail -n 1 "$WORK/events") == 'CREATE watched' ]]; }
 check "a watcher there hears of the creation" eventually created_last
 check "and reads what was written" test "$(<"$WORK/far/watched")" == new
@@ -57,7 +66,11 @@ echo first >"$WORK/near/reused"
 python3 -c 'import os, signal, sys
 with open(sys.argv[1], "a") as file:
     os.kill(int(sys.argv[2]), signal.SIGUSR2)
-    file.write("second\n")' "$WORK/far/reused" $relay
+    file.write("second\n")' "$WORK/far/reused" $relay &
+writer=$!
+eventually waits_or_has_exited $writer
+kill -USR2 $relay
+wait $writer
 sync "$WORK/near"
 check "an append goes to the file that has the name now" test "$(<"$WORK/near/reused")" == $'first\nsecond'
 exec 3>>"$WORK/far/reused"

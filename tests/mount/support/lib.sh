@@ -219,6 +219,7 @@ freeze() {
 }
 # The first process of a container may never collect an orphan, which then stays as a zombie.
 has_exited() { ! kill -0 "$1" 2>/dev/null || [[ $(grep -scE '^(State:.Z|Threads:.1$)' "/proc/$1/status") == 2 ]]; }
+waits_or_has_exited() { has_exited "$1" || waits_in "$1" request_wait_answer; } # The wait is one for a mount.
 has_stopped_thread() { grep -qs '^State:.[TtZ]' /proc/"$1"/task/*/status || [[ ! -e /proc/$1 ]]; }
 
 happens_within() {
