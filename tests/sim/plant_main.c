@@ -136,7 +136,6 @@ static const struct bug bugs[] = {
     {FILES(TRUNCATION_COMES_LAST, "Later")},
     {FILES(ONLY_OWN_BUFFERS, "Announced")},
     {FILES(END_MOVES_ON, "Reader")},
-    {FILES(KILL_DROPS_ALL, "Killed")},
     {FILES(GROWTH_TRUNCATES, "Later")},
     {FILES(CLOSE_NOT_AWAITED, "Committed")},
     {FILES(ONLY_NAMED_FILE, "Announced")},

@@ -55,7 +55,6 @@ static void note_buffer(struct fields *to, const struct pending_version *buffer)
     NOTE(to, buffer->state);
     NOTE(to, buffer->writer_count);
     NOTE(to, buffer->session);
-    NOTE(to, buffer->is_spared);
     NOTE(to, data_hash(buffer->base));
     NOTE(to, buffer->truncation.state);
     NOTE(to, data_hash(buffer->truncation.removed));
@@ -106,8 +105,7 @@ static void note_descriptor(struct fields *to, const struct descriptor *descript
     NOTE(to, descriptor->writer);
     NOTE(to, descriptor->killed);
     NOTE(to, descriptor->error);
-    NOTE(to, descriptor->log_checks);
-    NOTE(to, descriptor->checked_thread);
+    NOTE(to, descriptor->is_stream_known);
     NOTE(to, descriptor->generation);
     NOTE(to, data_hash(descriptor->kept));
     NOTE(to, descriptor->kept_mtime_ns);
@@ -118,7 +116,6 @@ static void note_descriptor(struct fields *to, const struct descriptor *descript
     NOTE(to, descriptor->has_unconfirmed_fstat);
     NOTE(to, descriptor->behind_prev != NULL);
     NOTE(to, descriptor->unreported_prev != NULL);
-    NOTE(to, descriptor->creator_prev != NULL);
     NOTE(to, descriptor->bookmark->progress);
     NOTE(to, descriptor->bookmark->read_to);
     NOTE(to, descriptor->bookmark->dirty);

@@ -246,8 +246,7 @@ void world_drop_machine(void)
     for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
         assert_false(call->waits);
     assert_true(!machine->versions && !machine->timers && !machine->behind && !machine->unreported);
-    assert_true(!machine->olds && !machine->old_bytes && !machine->keepers && !machine->creators);
-    assert_null(machine->locked_files);
+    assert_true(!machine->olds && !machine->old_bytes && !machine->keepers);
 }
 
 void world_replace_worker(void)

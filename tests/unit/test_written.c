@@ -159,11 +159,9 @@ static void that_moment_is_given_while_the_empty_file_is_on_its_way(void **unuse
     assert_committed("late");
 }
 
-static void a_killed_writer_leaves_the_old_version(void **unused)
+static void a_kill_before_the_first_write_leaves_the_old_version(void **)
 {
-    (void)unused;
     struct descriptor *fd = open_emptied(PARENT);
-    world_put(fd, PARENT, 0, "half");
     assert_ended(world_close_by(fd, PARENT, true), ERR_OK);
     assert_ended(world_close_by(fd, CHILD, false), ERR_OK);
     assert_ended(world_release(fd), ERR_OK);
@@ -171,15 +169,78 @@ static void a_killed_writer_leaves_the_old_version(void **unused)
     assert_true(!machine->versions && !world.flight_count);
 }
 
-static void a_kill_of_all_authors_drops_their_writes(void **unused)
+/* The close of the killed process waits for the commit. */
+static void assert_kill_commits(struct descriptor *fd, const char *expected)
 {
-    (void)unused;
+    const struct call *call = world_close_by(fd, PARENT, true);
+    assert_true(call->waits);
+    world_answer(ERR_OK);
+    assert_ended(call, ERR_OK);
+    assert_committed(expected);
+}
+
+static void truncate_to_zero(struct descriptor *fd)
+{
+    const struct actor actor = world_actor_of(PARENT);
+    assert_int_equal(written_resize(machine, fd, &actor, 0), ERR_OK);
+}
+
+static void a_kill_commits_the_writes(void **)
+{
     struct descriptor *fd = open_emptied(PARENT);
-    world_put(fd, CHILD, 0, "half");
-    assert_ended(world_close_by(fd, PARENT, true), ERR_OK);
-    assert_ended(world_close_by(fd, CHILD, true), ERR_OK);
-    assert_ended(world_release(fd), ERR_OK);
+    world_put(fd, PARENT, 0, "half");
+    assert_kill_commits(fd, "half");
+}
+
+/* The truncation of a journal is the commit of its transaction. */
+static void a_kill_commits_an_ftruncate(void **)
+{
+    struct descriptor *fd = open_fd(PARENT, WRITE);
+    truncate_to_zero(fd);
+    assert_kill_commits(fd, "");
+}
+
+static void a_kill_commits_a_truncation_that_has_replaced_writes(void **)
+{
+    struct descriptor *first = open_emptied(PARENT);
+    world_put(first, PARENT, 0, "journal");
+    assert_ended(world_close_by(open_emptied(PARENT), PARENT, true), ERR_OK);
+    assert_kill_commits(first, "");
+}
+
+static void a_kill_takes_a_truncation_back_to_the_last_change_in_place(void **)
+{
+    struct descriptor *first = open_fd(PARENT, WRITE);
+    world_put(first, PARENT, 0, "new");
+    struct descriptor *second = open_emptied(PARENT);
+    world_close_by(second, PARENT, true);
+    world_answer(ERR_OK);
+    assert_ended(world_release(second), ERR_OK);
+    assert_committed("new.....");
     assert_null(machine->versions);
+}
+
+static void a_kill_before_the_first_write_leaves_another_rewrite_to_its_writer(void **)
+{
+    struct descriptor *killed = open_emptied(PARENT), *other = open_emptied(STRANGER);
+    world_put(other, STRANGER, 0, "half");
+    assert_ended(world_close_by(killed, PARENT, true), ERR_OK);
+    assert_ended(world_release(killed), ERR_OK);
+    assert_int_equal(machine->versions->state, PENDING_WRITTEN);
+}
+
+static void the_unlock_of_a_killed_process_waits_for_its_writes(void **)
+{
+    struct descriptor *lock = world_open_at(&world.fds[1], &world.files[1], PARENT, READ | WRITE);
+    world_put(open_emptied(PARENT), PARENT, 0, "half");
+    struct call *call = world_new_call(true);
+    struct flush flush = {.family = world_actor_of(PARENT).family, .unlocks = true};
+    for (enum question asked; (asked = written_flush(machine, lock, &flush, &call->waiter));)
+        flush.answers[asked] = answer_if(asked == ASK_KILLED);
+    assert_true(world_await(call)->waits);
+    world_answer(ERR_OK);
+    assert_ended(call, ERR_OK);
+    assert_committed("half");
 }
 
 static void a_page_is_a_write_of_each_mapper_although_the_creator_only_reads(void **unused)
@@ -253,12 +314,11 @@ static void an_heir_continues_the_version_of_a_killed_writer(void **unused)
 {
     (void)unused;
     struct descriptor *fd = open_emptied(PARENT);
-    world_put(fd, PARENT, 0, "half");
     assert_ended(world_close_by(fd, PARENT, true), ERR_OK);
-    world_put(fd, CHILD, 4, "+half");
-    world_flush(fd);
+    world_put(fd, CHILD, 0, "heir");
+    world_close_by(fd, CHILD, true);
     world_answer(ERR_OK);
-    assert_committed("half+half");
+    assert_committed("heir");
 }
 
 static void an_overtaken_truncation_waits_for_a_write(void **unused)
@@ -602,8 +662,13 @@ int main(void)
         CASE(an_announcement_waits_for_the_writes_of_its_family),
         CASE(an_announcement_gives_a_late_first_content_a_moment),
         CASE(that_moment_is_given_while_the_empty_file_is_on_its_way),
-        CASE(a_killed_writer_leaves_the_old_version),
-        CASE(a_kill_of_all_authors_drops_their_writes),
+        CASE(a_kill_before_the_first_write_leaves_the_old_version),
+        CASE(a_kill_commits_the_writes),
+        CASE(a_kill_commits_an_ftruncate),
+        CASE(a_kill_commits_a_truncation_that_has_replaced_writes),
+        CASE(a_kill_takes_a_truncation_back_to_the_last_change_in_place),
+        CASE(a_kill_before_the_first_write_leaves_another_rewrite_to_its_writer),
+        CASE(the_unlock_of_a_killed_process_waits_for_its_writes),
         CASE(a_page_is_a_write_of_each_mapper_although_the_creator_only_reads),
         CASE(a_bare_truncation_spares_appends_that_race_with_its_commit),
         CASE(a_bare_truncation_removes_an_earlier_commit_that_arrives_late),

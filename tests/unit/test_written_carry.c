@@ -52,7 +52,7 @@ static void a_reader_goes_on_waiting(void **unused)
 {
     (void)unused;
     struct visit visit = {.kind = VISIT_LOOKS, .may_wait = true, .family = {.count = 1, .pids = {STRANGER}}};
-    world_empty(write_half(0), PARENT);
+    world_empty(world_open_at(world.fds, world.files, PARENT, WRITE), PARENT);
     written_queue(machine, world.files->written, &visit);
     assert_null(written_next_visit(machine, false));
     pause_for_long(1);
@@ -71,6 +71,13 @@ static void a_commit_in_flight_is_awaited(void **unused)
     assert_true(written_is_idle(machine, &parked));
 }
 
+static void an_earlier_release_is_told_to_keep_the_writes_after_a_kill(void **)
+{
+    struct exported_file exported;
+    written_export_file(write_half(0)->file, &exported);
+    assert_true(exported.record.buffer.is_spared);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, world_begin, world_end)
 
 int main(void)
@@ -80,6 +87,7 @@ int main(void)
         CASE(an_announcement_that_awaits_two_files_is_one_parked_call),
         CASE(a_reader_goes_on_waiting),
         CASE(a_commit_in_flight_is_awaited),
+        CASE(an_earlier_release_is_told_to_keep_the_writes_after_a_kill),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -186,7 +186,7 @@ static void only_a_truncation_passes_a_silent_stream(void **unused)
     (void)unused;
     struct descriptor *fd = open_writer(PARENT);
     world_empty(fd, PARENT);
-    written_is_log(fd);
+    fd->bookmark->is_stream = true;
     world_pass(50, true);
     put_at(fd, 0, "begun");
     assert_wait_of(VISIT_EMPTIES, 100);

@@ -1,6 +1,7 @@
 /* Gives the state machine of open files random inputs, which must keep its invariants. A reload between two inputs must
- * change nothing. No kill may drop a buffer on which something else depends. */
+ * change nothing. No kill may drop a write. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "fs/mount/buffer/pending.h"
 #include "tests/support/seed.h"
@@ -40,124 +41,74 @@ static bool is_deleting(const struct file *file)
 
 enum { INPUTS = 400 };
 
-/* A buffer with data. The time of its first write tells it from all others, also after a move. */
-struct seen_buffer {
-    uint64_t birth_ms;
-    unsigned authors; /* A bit for each process. */
-    bool is_database; /* It changes a locked file in place. */
-};
-
 static struct {
-    uint64_t needed[INPUTS * (FILES + 1)]; /* The births of the buffers that no kill may drop. */
-    size_t needed_count;
-    bool is_releasing; /* Other inputs also free descriptors without a RELEASE, as the end of a worker does. */
-    uint64_t drops, shared_pages, databases; /* These count over all runs. */
+    bool has_written[FDS];     /* The descriptor has changed a buffer since its open, and under this worker. */
+    const struct fd *released; /* Other inputs also free descriptors without a RELEASE, as the end of a worker does. */
+    uint64_t drops, commits, shared_pages; /* These count over all runs. */
 } kills;
 
-static uint64_t birth_of(const struct pending_version *version)
+static bool *has_written(const struct fd *fd)
 {
-    return version ? version->written_ms : 0;
+    return &kills.has_written[fd - world.fds];
 }
 
-static struct seen_buffer look_at_buffer(const struct written_file *file)
+static void judge_loss(void *, const struct written_loss *loss)
 {
-    const struct pending_version *buffer = file ? pending_buffer(file) : NULL;
-    struct seen_buffer seen = {.birth_ms = birth_of(buffer)};
-    if (!seen.birth_ms)
-        return seen;
-    for (unsigned i = 0; i < buffer->author_count; i++)
-        seen.authors |= 1u << buffer->authors[i];
-    for (const struct descriptor *descriptor = file->descriptors; descriptor; descriptor = descriptor->next)
-        seen.is_database |= descriptor->locks && !pending_is_whole(buffer);
-    return seen;
-}
-
-static const struct pending_version *find_version(uint64_t birth_ms)
-{
-    const struct pending_version *version = birth_ms ? machine->versions : NULL;
-    while (version && birth_of(version) != birth_ms)
-        version = version->all_next;
-    return version;
-}
-
-static void judge_loss(void *unused, const struct written_loss *loss)
-{
-    (void)unused;
-    if (loss->cause != LOSS_BY_KILL || !kills.is_releasing)
+    if (loss->cause != LOSS_BY_KILL || !kills.released)
         return;
     const struct file *file = loss->file;
     kills.drops++;
-    for (size_t i = 0; i < kills.needed_count; i++)
-        assert_int_not_equal(kills.needed[i], birth_of(pending_buffer(file->written)));
+    assert_false(*has_written(kills.released));
+    assert_int_equal(pending_buffer(file->written)->written_ms, 0);
 }
 
 static struct call *release(struct descriptor *descriptor)
 {
-    kills.is_releasing = true;
+    kills.released = descriptor->owner;
     struct call *call = world_release(descriptor);
-    kills.is_releasing = false;
+    kills.released = nullptr;
     return call;
-}
-
-/* A change to a locked file that is on its way to the replicas needs the other buffers of its authors. */
-static void note_sealed_databases(const struct seen_buffer before[FILES])
-{
-    for (const struct seen_buffer *other = before; other < before + FILES; other++) {
-        bool is_needed = false;
-        for (const struct seen_buffer *database = before; database < before + FILES; database++) {
-            const struct pending_version *version = database->is_database ? find_version(database->birth_ms) : NULL;
-            is_needed |= version && pending_is_sealed(version) && !pending_is_whole(version) &&
-                         (database->authors & other->authors);
-        }
-        if (is_needed)
-            kills.needed[kills.needed_count++] = other->birth_ms;
-    }
 }
 
 static void store_any(struct descriptor *descriptor)
 {
     const struct written_file *file = descriptor->file;
     world_store(descriptor, pick(12), "page");
-    const struct pending_version *buffer = pending_buffer(file);
     for (const struct descriptor *any = file->descriptors; any; any = any->next)
         assert_true(!any->reads || !any->writes || any->unconfirmed || any->bookmark->dirty);
-    if (buffer && (file->writers > 1 || (!pending_is_whole(buffer) && file->committed.state == FILE_NAMED))) {
-        kills.needed[kills.needed_count++] = birth_of(buffer);
-        kills.shared_pages++;
-    }
+    kills.shared_pages += file->writers > 1;
+}
+
+/* The close itself commits, because a lock may end with it. */
+static void close_by_kill(struct descriptor *descriptor)
+{
+    const struct pending_version *buffer = pending_of(descriptor);
+    const bool must_commit = buffer && buffer->written_ms && *has_written(descriptor->owner);
+    const struct call *call = world_close_by(descriptor, descriptor->opener, true);
+    if (must_commit && descriptor->writes)
+        assert_true(call->waits && !pending_of(descriptor));
+    kills.commits += must_commit;
 }
 
 /* The kernel closes all descriptors of a killed process, and then releases them. */
-static void kill_process(int32_t pid, const struct seen_buffer before[FILES])
+static void kill_process(int32_t pid)
 {
     const size_t first = pick(FDS);
-    unsigned buffers = 0, dropped = 0;
-    bool has_database = false;
-    for (size_t i = 0; i < (size_t)2 * FDS; i++) {
+    for (size_t i = 0; i < (size_t)2 * FDS && world_new_call(true); i++) {
         struct descriptor *descriptor = world.fds[(first + i) % FDS].descriptor;
-        if (!world_new_call(true))
-            return;
-        if (descriptor && descriptor->opener == pid)
-            (void)(i < FDS ? world_close_by(descriptor, pid, true) : release(descriptor));
-    }
-    for (const struct seen_buffer *seen = before; seen < before + FILES; seen++) {
-        if (!(seen->authors & 1u << pid))
+        if (!descriptor || descriptor->opener != pid)
             continue;
-        buffers++;
-        dropped += !find_version(seen->birth_ms);
-        has_database |= seen->is_database;
+        if (i < FDS)
+            close_by_kill(descriptor);
+        else
+            release(descriptor);
     }
-    kills.databases += has_database && buffers > 1;
-    assert_true(!has_database || !dropped || dropped == buffers);
 }
 
-/* A reload postpones the times of all buffers. */
-static bool reload(uint64_t pause_ms)
+static void replace_worker(void)
 {
-    const bool has_reloaded = world_reload(pause_ms);
-    for (size_t i = 0; has_reloaded && i < kills.needed_count; i++)
-        kills.needed[i] += pause_ms;
-    return has_reloaded;
+    world_replace_worker();
+    memset(kills.has_written, 0, sizeof kills.has_written);
 }
 
 /* --- inputs --- */
@@ -173,6 +124,7 @@ static void open_any(struct fd *fd)
     else if (flags & WRITE && file->tree.state == FILE_NAMED && pick(2))
         flags |= UNCONFIRMED;
     world_open_at(fd, file, (int32_t)pick(PROCESSES), flags);
+    *has_written(fd) = false;
     if (!pick(3))
         written_locks(machine, fd->descriptor);
 }
@@ -182,6 +134,7 @@ static void write_any(struct descriptor *descriptor, const struct actor *actor)
     const uint64_t kind = pick(20);
     struct call *call = world_new_call(false);
     (void)written_size(descriptor);
+    *has_written(descriptor->owner) |= (kind >= 1 && kind < 10) || (kind >= 12 && kind < 15);
     if (kind < 1) {
         assert_int_equal(written_grow(machine, descriptor, actor, pick(20)), ERR_OK);
     } else if (kind < 3) {
@@ -365,10 +318,8 @@ static void announce_any(void)
 {
     const struct announcement announcement = {.named = {any_open_file(), pick(4) ? NULL : any_open_file()},
                                               .doomed = pick(2) ? NULL : any_open_file(),
-                                              .renames = pick(2),
                                               .releases = pick(2),
-                                              .unheard = !pick(4),
-                                              .killed = !pick(4)};
+                                              .unheard = !pick(4)};
     const struct actor actor = any_actor();
     if (world_new_call(false))
         world_announce(actor.family.pids[0], pick(2) ? announcement : (struct announcement){.releases = pick(2)});
@@ -379,11 +330,8 @@ static void give_any_input(void)
 {
     const uint64_t kind = pick(200);
     struct written_file *file = any_open_file();
-    struct seen_buffer before[FILES];
-    for (size_t i = 0; i < FILES; i++)
-        before[i] = look_at_buffer(world.files[i].written);
     if (kind < 4)
-        kill_process((int32_t)(1 + pick(PROCESSES - 1)), before);
+        kill_process((int32_t)(1 + pick(PROCESSES - 1)));
     else if (kind < 120)
         use_any_fd();
     else if (kind < 150 && world.flight_count)
@@ -399,9 +347,8 @@ static void give_any_input(void)
     else if (kind < 199)
         world_set_session(machine->session && pick(2) ? 0 : ++world.sessions);
     else
-        world_replace_worker();
+        replace_worker();
     world_take_outputs();
-    note_sealed_databases(before);
     for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
         assert_true(!call->waits || world.flight_count || written_due_ms(machine) <= machine->now_ms + REWRITE_WAIT_MS);
 }
@@ -436,21 +383,20 @@ static void random_inputs_keep_the_invariants(void **unused)
     for (uint64_t seed = first; seed < first + runs; seed++) {
         world_begin(unused);
         machine->hooks.lost = judge_loss;
-        kills.needed_count = 0;
         world.random = seed * 0x9e3779b97f4a7c15u;
         for (unsigned i = 0; i < INPUTS; i++) {
             give_any_input();
             if (!pick(INPUTS_PER_RELOAD))
-                reloads += reload(pick(INTERVAL_MS));
+                reloads += world_reload(pick(INTERVAL_MS));
         }
         drain();
         world_end(unused);
     }
     print_message("%llu reloads\n", (unsigned long long)reloads);
-    print_message("%llu buffers dropped by kills, %llu shared pages, %llu kills of a process with files in step\n",
-                  (unsigned long long)kills.drops, (unsigned long long)kills.shared_pages,
-                  (unsigned long long)kills.databases);
-    assert_true(reloads > runs && kills.drops && kills.shared_pages && kills.databases);
+    print_message("%llu truncations dropped by kills, %llu buffers committed by kills, %llu shared pages\n",
+                  (unsigned long long)kills.drops, (unsigned long long)kills.commits,
+                  (unsigned long long)kills.shared_pages);
+    assert_true(reloads > runs && kills.drops && kills.commits && kills.shared_pages);
 }
 
 int main(void)

@@ -85,8 +85,7 @@ static bool has_data(const struct pending_version *version, const struct announc
     return pending_is_sealed(version) || (version->written_ms && (!only_emptied || announcement->releases));
 }
 
-/* Returns whether a version of a file that the announcement does not name has to precede it. The FLUSH of a killed
- * process cannot wait for its own RELEASE. */
+/* Returns whether a version of a file that the announcement does not name has to precede it. */
 static bool must_precede(const struct pending_version *version, const struct announcement *announcement,
                          const struct family *family)
 {
@@ -94,40 +93,23 @@ static bool must_precede(const struct pending_version *version, const struct ann
     if (WRITTEN_BUG(ONLY_NAMED_FILE) || version->file == announcement->doomed || state == FILE_REMOVED ||
         state == FILE_TEXT || !has_data(version, announcement))
         return false;
-    if (announcement->killed && !pending_outlives_kills(version) &&
-        version->author_count == (pending_has_author(version, family_process(family)) ? 1u : 0u))
-        return false;
     /* A close will commit such a file. On a busy mount, announcements would otherwise show half of every rewrite. */
     if ((version->by_open && !announcement->syncs) || WRITTEN_BUG(ONLY_OWN_BUFFERS))
         return is_written_by(version, family) || is_seen_by(version, family);
     return true;
 }
 
-/* Another process's rewrite gets a moment to finish, and a killed writer's RELEASE gets time to arrive. */
+/* Another process's rewrite gets a moment to finish. */
 static void precede(struct written *written, struct pending_version *version, const struct family *family,
                     struct waiter *waiter)
 {
     const bool is_own = is_written_by(version, family);
-    uint64_t due_ms = is_own ? 0 : pass_announceable_ms(version);
-    if (pending_is_doomed(version))
-        due_ms = written->now_ms + REWRITE_WAIT_MS;
+    const uint64_t due_ms = is_own ? 0 : pass_announceable_ms(version);
     if (pending_is_sealed(version) || due_ms <= written->now_ms)
         pending_seal(written, version);
     else if (due_ms < version->timer.due_ms)
         timer_set_at(written, &version->timer, due_ms);
     pending_await(version, (struct awaiting){waiter, !is_own});
-}
-
-/* A new file that stays open while its process publishes another one is the log of a database, as in LevelDB. */
-static void keep_new_files(struct written *written, int32_t pid)
-{
-    struct descriptor *creator, *next;
-    DL_FOREACH_SAFE2(written->creators, creator, next, creator_next)
-    {
-        creator->bookmark->keeps_writes |= creator->opener == pid;
-        if (creator->bookmark->keeps_writes)
-            descriptor_end_creating(written, creator);
-    }
 }
 
 static void report_losses(struct written *written, const struct announcement *announcement, const struct family *family,
@@ -149,8 +131,6 @@ void written_announce(struct written *written, const struct announcement *announ
     struct pending_version *version;
     if (!announcement->unheard)
         report_losses(written, announcement, &actor->family, waiter);
-    if (announcement->renames)
-        keep_new_files(written, family_process(&actor->family));
     DL_FOREACH2(written->versions, version, all_next)
     {
         const bool gets_name = version->file == announcement->named[0] || version->file == announcement->named[1];

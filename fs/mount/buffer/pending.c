@@ -100,6 +100,16 @@ struct pending_version *pending_of(const struct descriptor *descriptor)
     return buffer && pending_has_writer(buffer, descriptor) ? buffer : NULL;
 }
 
+bool pending_is_doomed(const struct pending_version *buffer)
+{
+    if (!buffer || buffer->state != PENDING_EMPTY)
+        return false;
+    for (size_t i = 0; i < buffer->writer_count; i++)
+        if (!buffer->writers[i]->killed)
+            return false;
+    return true;
+}
+
 /* The next worker can create a file again, and an unborn file is empty without a truncation. */
 bool pending_has_changes(const struct pending_version *version)
 {
@@ -247,11 +257,9 @@ void pending_seal(struct written *written, struct pending_version *version)
             pending_clear(written, version);
         pending_enter(written, version, PENDING_QUEUED);
         pending_place(version, version->file);
-        /* Once a part is committed, dropping the rest would protect no whole version. */
         for (size_t i = 0; i < version->writer_count && version->written_ms; i++)
             if (version->writers[i]->writer)
                 version->writers[i]->bookmark->keeps_writes = version->writers[i]->bookmark->has_committed = true;
-        kill_follow_seal(written, version);
     }
     pending_send_next(written, version->file);
 }
@@ -330,17 +338,4 @@ void pending_leave(struct written *written, struct descriptor *descriptor)
     }
     descriptor->bookmark->dirty = pending_is_dirty(descriptor);
     timer_cancel(written, &descriptor->timer);
-}
-
-void descriptor_end_creating(struct written *written, struct descriptor *descriptor)
-{
-    if (descriptor->creator_prev)
-        DL_DELETE2(written->creators, descriptor, creator_prev, creator_next);
-    descriptor->creator_prev = NULL;
-}
-
-void file_note_lock(struct written *written, struct written_file *file)
-{
-    if (!file->locked_prev)
-        DL_APPEND2(written->locked_files, file, locked_prev, locked_next);
 }

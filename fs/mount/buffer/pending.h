@@ -17,6 +17,8 @@ bool pending_has_author(const struct pending_version *version, int32_t pid);
 bool pending_is_alone(const struct pending_version *version, const struct descriptor *descriptor);
 /* Returns the file's buffer if the descriptor has a part in it, or else NULL. */
 struct pending_version *pending_of(const struct descriptor *descriptor);
+/* Returns whether the buffer, which may be NULL, is dropped if its descriptors are released now. */
+bool pending_is_doomed(const struct pending_version *buffer);
 /* Returns whether anything is lost if the version is not committed. */
 bool pending_has_changes(const struct pending_version *version);
 /* Returns whether changes that were made through the descriptor are in a version, or were lost. */
@@ -52,10 +54,6 @@ void waiter_answer(struct written *written, struct waiter *waiter, int code);
 void pending_answer(struct written *written, struct pending_version *version, int code);
 /* Answers the waiters of a version that is committed or has no changes, and frees the version. */
 void pending_end(struct written *written, struct pending_version *version, int code);
-/* Puts a file into written.locked_files, unless it is there. */
-void file_note_lock(struct written *written, struct written_file *file);
-/* Takes a descriptor out of written.creators, if it is there. */
-void descriptor_end_creating(struct written *written, struct descriptor *descriptor);
 
 void timer_set(struct written *written, struct written_timer *timer); /* one interval from now */
 void timer_set_at(struct written *written, struct written_timer *timer, uint64_t due_ms);
@@ -68,20 +66,6 @@ void timers_catch_up(struct written *written, struct written_file *file);
 /* Returns the buffer if another process than the family's may be halfway through writing over the file from its
  * start, or else NULL. It is in wait.c. */
 const struct pending_version *pending_overwrite(const struct written_file *file, const struct family *family);
-
-/* --- kills: kill.c --- */
-
-/* Returns whether the version is committed even if all its authors are killed. */
-bool pending_outlives_kills(const struct pending_version *version);
-/* Returns whether the version, which may be NULL, is dropped if its descriptors are released now. */
-bool pending_is_doomed(const struct pending_version *version);
-/* Follows the write of a mapped page. Each descriptor that may have stored into the page becomes a writer. */
-void kill_share_page(struct pending_version *buffer);
-/* If the process is changing a locked file in place, its kill must drop all of its buffers or none. This spares them
- * all if one of its versions may outlive that kill. */
-void kill_keep_in_step(struct written *written, int32_t pid);
-/* Does that for the processes of a version that was just sealed, because the version may be gone at their kill. */
-void kill_follow_seal(struct written *written, const struct pending_version *sealed);
 
 /* --- losses: loss.c --- */
 

@@ -20,7 +20,6 @@ enum written_bug {
     WRITTEN_BUG_READER_FOLLOWS,        /* 6: a reader follows the file into a new generation */
     WRITTEN_BUG_END_MOVES_ON,          /* 6: a second read at the end continues in the new version */
     WRITTEN_BUG_TIME_OF_COMMIT,        /* 7: a commit stores its own time, and not that of the last write */
-    WRITTEN_BUG_KILL_DROPS_ALL,        /* 8: a kill drops what other processes have written */
     WRITTEN_BUG_TRUNCATION_COMES_LAST, /* 11: a bare truncation removes what other hosts commit later */
 };
 

@@ -115,6 +115,7 @@ a lock file, then over        | (set -C; echo 2 >f.lock); mv f.lock f
 patch                         | printf -- '--- f\n+++ f\n@@ -1 +1 @@\n-1\n+2\n' | patch -s f
 flock                         | flock f true
 a killed writer               | bash -c 'exec 5>f; echo 2 >&5; kill -9 $BASHPID'
+killed before a write         | bash -c 'exec 5>f; kill -9 $BASHPID'
 modification time alone       | touch -m sub
 access time alone             | touch -a sub
 END

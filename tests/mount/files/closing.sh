@@ -1,6 +1,6 @@
 #!/bin/bash
 # What is written through one open is one transaction, in whatever way a shell, a thread or a subprocess ends it; and
-# a writer that is killed midway leaves the file as it was.
+# a writer that is killed midway leaves what it has written.
 #
 # Each way writes the same 13 bytes, once over an old file and once as a new one. One commit moves user.pact.version
 # by one. Other readers, on a second mount, must never see anything but the old content and the new. What is committed
@@ -93,12 +93,11 @@ for name in die_kill die_term die_segv die_threads; do
     before=$(version "$f")
     call_way "$name" 2>/dev/null && fail "$name did not die"
     sync "$a"
-    [[ $(<"$f") == 'old content' && $(version "$f") == "$before" ]] || fail "$name: the old file is now: $(<"$f")"
+    [[ $(<"$f") == half && $(version "$f") == $((before + 1)) ]] || fail "$name: the old file is now: $(<"$f")"
     f=$a/new-$name
     call_way "$name" 2>/dev/null && fail "$name did not die"
-    eventually not test -e "$f" || fail "$name: a new file is left"
-    (set -C && echo again >"$f") || fail "$name: the name is still taken"
-    pass "$name: the old file as it was, no new one"
+    sync "$b"
+    check "$name: the old file and a new one have the write" test "$(cat "$b"/{old,new}-"$name")" == $'half\nhalf'
 done
 
 # A writer that handles its signal ends as it wants.
@@ -142,13 +141,11 @@ check "one that writes nothing was before" test "$(<"$f")" == 'a longer version'
 check "a process and its child write one file, as on a local disk" test "$(<"$f")" == $'short\ner version'
 
 echo "# a new file whose maker ends without having written it"
-# second MAKER OTHER CALL: OTHER is opened while MAKER is being written, whose writer is then killed; then CALL.
+# second MAKER OTHER CALL: OTHER is opened while MAKER is being created, whose creator is then killed; then CALL.
 second() {
     python3 -c 'import os, signal, subprocess, sys
 maker = subprocess.Popen([sys.executable, "-c", """import sys, time
 file = open(sys.argv[1], "w")
-file.write("half")
-file.flush()
 print(flush=True)
 time.sleep(60)""", sys.argv[1]], stdout=subprocess.PIPE)
 maker.stdout.readline()
@@ -199,7 +196,7 @@ for turn in range(5):
 lost=0
 for ((i = 0; i < 30; i++)); do
     # shellcheck disable=SC2016  # for the shell that it runs
-    bash -c 'exec 3>"$0"; echo half >&3; kill -9 $$' "$a/killed-$i" 2>/dev/null
+    bash -c 'exec 3>"$0"; kill -9 $$' "$a/killed-$i" 2>/dev/null
     printf hi >"$a/killed-$i" || lost=$((lost + 100))
     [[ -s $a/killed-$i ]] || lost=$((lost + 1))
 done

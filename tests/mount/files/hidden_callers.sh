@@ -21,8 +21,8 @@ check "half a rewrite stays on its host" test old == \
     "$(as_user bash -c 'exec 3>&1; { /bin/echo half; sync there; cat there/rewritten >&3; echo rest; } >own/rewritten')"
 check "and the last close commits it" has rewritten $'half\nrest'
 # shellcheck disable=SC2016  # The other shell expands it.
-as_user bash -c 'exec >own/killed; echo half; kill -9 $$' 2>/dev/null
-check "a killed writer leaves the old version" eventually grep -qx old "$WORK/own/killed"
+as_user bash -c 'exec >own/killed; kill -9 $$' 2>/dev/null
+check "a kill before the first write leaves the old version" eventually grep -qx old "$WORK/own/killed"
 check "also on the other host" has killed old
 before=$(unseen "$WORK/own")
 check "a process that is not dumpable writes" as_user /usr/bin/python3 -c 'import ctypes

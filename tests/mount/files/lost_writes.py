@@ -118,9 +118,9 @@ def stranger():
 
 def killed():
     writer = Process()
-    writer(os.write, writer(os.open, PATH, O_WRONLY | O_TRUNC), b'half')
+    writer(os.open, PATH, O_WRONLY | O_TRUNC)
     writer.kill()
-    assert_logged(NAME, 4, writer.pid, 'killed')
+    assert_logged(NAME, 0, writer.pid, 'killed')
     assert sync() is None and calls.get(PATH) == b'old'
 
 

@@ -29,7 +29,7 @@ check "the loss of a new file fails one fsync, although the file is gone by then
 check "a loss that a write or an fsync has reported is over" play "$a" reported
 check "a rewrite ends a loss, but an append or a change in place does not" play "$a" rewritten
 check "a change of names or attributes does not fail for another process's loss" play "$a" stranger
-check "a killed writer's buffer is logged, and fails no fsync" play "$a" killed
+check "a killed writer's truncation is logged, and fails no fsync" play "$a" killed
 if needs resent_calls; then
     check "the next worker reports old and new losses" play "$a" worker_dies "$(worker_of "$(mount_pid "$a")")"
 fi

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Writes to a file that stays open are committed each second. Others therefore see logs, pid files and lock files while
-# the program runs, and a killed program loses only its last second. No invisible file keeps a name blocked.
+# the program runs. No invisible file keeps a name blocked.
 # Label: fast reloading delays
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
@@ -32,7 +32,7 @@ eventually says begun "$b/log" || fail "what a running program wrote is not seen
 : >"$WORK/seen"
 wait $!
 sync "$a"
-check "what was committed stays when its writer is killed" grep -qx begun "$a/log"
+check "a kill drops nothing" says $'begun\nnever ended' "$a/log"
 
 echo old >"$a/config"
 exec 9>"$a/config"

@@ -45,42 +45,28 @@ def after_kill(script, wanted):
 
 # --- killed writers ---
 
-def stderr():
-    after_kill('exec >"$0" 2>&1; echo fatal; kill -ABRT $$', 'fatal\n')
+def crash_report():
+    for name in 'ABRT', 'SEGV', 'TERM', 'KILL', 'PIPE':
+        after_kill(f'exec env --default-signal sh -c \'echo fatal; kill -{name} $$\' >"$0"', 'fatal\n')
+        os.unlink(PATH)
 
 
-def stderr_alone():
-    after_kill('exec 2>"$0"; echo fatal >&2; kill -KILL $$', 'fatal\n')
+def own_log():
+    after_kill('exec python3 -c "import os, sys; log = open(sys.argv[1], \'w\'); print(\'fatal\', file=log, flush=True); os.abort()" "$0"',
+               'fatal\n')
 
 
-def stderr_later():
-    after_kill('exec >"$0"; echo begun; exec 2>&1; echo fatal; kill -SEGV $$', 'begun\nfatal\n')
-
-
-def stderr_silent():
-    after_kill('exec >"$0" 2>&1; kill -KILL $$', '')
-    os.unlink(PATH)
-    after_kill('exec 2>"$0"; kill -KILL $$', '')
-
-
-def stderr_of_child():
+def log_of_child():
     with open(PATH, 'w') as log:
-        job = shell('read -r; echo fatal >&2; kill -KILL $$', stdin=subprocess.PIPE, stderr=log)
+        job = shell('read -r; echo fatal; kill -KILL $$', stdin=subprocess.PIPE, stdout=log)
     job.communicate('\n')
     expect(there(), 'fatal\n')
 
 
-def sigpipe():
-    after_kill('exec env --default-signal bash -c \'exec >"$0"; echo part; kill -PIPE $$\' "$0"', 'part\n')
-
-
-def after_first_commit():
-    after_kill('exec python3 -c "import os, sys; f = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_TRUNC)\n'
-               'os.write(f, b\'one \'); os.fsync(f); os.write(f, b\'two\'); os.kill(os.getpid(), 9)" "$0"', 'one two')
-
-
-def whole_version():
-    after_kill('exec >"$0"; echo half; kill -KILL $$', None)
+def silent():
+    for redirection in '>"$0"', '>"$0" 2>&1', '2>"$0"':
+        after_kill(f'exec {redirection}; kill -KILL $$', None)
+        os.unlink(PATH)
 
 
 # --- readers on the writer's host ---
@@ -168,7 +154,7 @@ def write_through():
     expect(there(CASE + '-new'), '')
     os.close(fd)
     os.unlink(PATH)
-    after_kill('exec >"$0"; echo half; kill -KILL $$', 'half\n')
+    after_kill('exec >"$0"; kill -KILL $$', '')
 
 
 signal.alarm(120)

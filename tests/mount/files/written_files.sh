@@ -12,14 +12,10 @@ start_mount "$WORK/through" -o commit=0
 on() { python3 "$(dirname "$0")/written_files.py" "$2" "$WORK/$1" "$WORK/$3"; } # MOUNT CASE OTHER-MOUNT
 
 echo "# a writer that is killed"
-check "keeps what it wrote to job >log 2>&1" on slow stderr plain
-check "and to job 2>log" on slow stderr_alone plain
-check "also if standard error is redirected after the first write" on slow stderr_later plain
-check "a log to which nothing was written is empty, not the last run's" on slow stderr_silent plain
-check "a child keeps what it wrote to a log that its parent had opened" on slow stderr_of_child plain
-check "SIGPIPE drops nothing" on slow sigpipe plain
-check "nothing is dropped after the first commit" on slow after_first_commit plain
-check "half a new version is still dropped" on slow whole_version plain
+check "keeps what it wrote to job >log, whatever the signal" on slow crash_report plain
+check "and to a log that it has opened itself" on slow own_log plain
+check "and to a log that its parent had opened" on slow log_of_child plain
+check "leaves the old state if it has written nothing" on slow silent plain
 
 echo "# readers"
 check "a parent reads what its child has written to a file that stays open" on slow parent_reads plain

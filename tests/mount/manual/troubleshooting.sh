@@ -56,7 +56,7 @@ mkdir '{Ephemeral}typo'
 logs_quote "$m.log" 'mistyped token'
 gives_errno ENOENT ls .pact/at/-400d
 logs_quote "$m.log" '.pact/at/'
-{ calls 'os.write(os.open("file", os.O_WRONLY | os.O_TRUNC), b"half"); os.kill(os.getpid(), 9)'; } 2>/dev/null
+{ calls 'os.open("file", os.O_WRONLY | os.O_TRUNC); os.kill(os.getpid(), 9)'; } 2>/dev/null
 logs_quote "$m.log" 'bytes by'
 cd /
 

@@ -17,7 +17,7 @@ renamed() { in_pieces 1 >"$1/.f" && mv "$1/.f" "$1/f"; }
 linked() { ln "$1/f" "$1.link" && echo "$new" >"$1.link"; }
 touched() { for i in {1..10}; do touch "$1/f" && pause 100; done && pieces "$1"; }
 killed() {
-    sh -c 'exec >"$0"; echo half; kill -9 $$' "$1/f"
+    sh -c 'exec >"$0"; kill -9 $$' "$1/f"
     holds "$1/f" old && pieces "$1"
 }
 ways=(pieces slowly late renamed linked touched killed)

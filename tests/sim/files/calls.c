@@ -144,8 +144,8 @@ int call_remove(struct task *task, const char *name, uint64_t id)
 
 int call_rename(struct task *task, const char *from, const char *to)
 {
-    const struct announcement announcement = {
-        .named = {open_file_named(task, from)}, .doomed = open_file_named(task, to), .renames = true};
+    const struct announcement announcement = {.named = {open_file_named(task, from)},
+                                              .doomed = open_file_named(task, to)};
     const struct op_rename rename = {.from = in_root(from), .to = in_root(to)};
     return announce(task, announcement, (struct request){.kind = OP_RENAME, .rename = rename}, task_finish);
 }

@@ -14,7 +14,7 @@
  *     Status      no commit has a part of a quick rewrite through a descriptor that stays open
  *   6 Reader      read and fstat show the version of the open, until offset 0 is read again; appends are followed
  *   7 Times       a close changes no size or time; a new version or name changes an mtime
- *   8 Killed      nothing of a killed rewrite is committed, and another process's writes stay
+ *   8 Killed      what a killed process has written is committed
  *   9 Reported    after a fault, data is missing only if a call has failed
  *  11 Later       neither a bare truncation nor fallocate removes what another host commits later
  *     Liveness    once all is well, each program ends, and no version remains */

@@ -119,7 +119,7 @@ static int kill_process(struct job *job)
     static job_step *const nothing[] = {NULL};
     struct record *record = job->tag ? &job->cluster->files->records[job->tag] : NULL;
     if (record && !record->closed_us && !record->killed_us)
-        record->killed_us = job->cluster->now_us;
+        record->killed_us = record->closed_us = job->cluster->now_us;
     task_fork(job->task, 0);
     for (unsigned fd = 0; fd < TASK_FDS; fd++)
         if (task_flags(job->task, fd))

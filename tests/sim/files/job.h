@@ -32,7 +32,7 @@ struct program_text {
 struct record {
     uint32_t words, written;       /* The planned length, and how much of it write(2) has accepted. */
     uint64_t opened_us, first_us;  /* The times of the truncation and of the first write. */
-    uint64_t closed_us, killed_us; /* When the close was called, or the writer was killed; or 0. */
+    uint64_t closed_us, killed_us; /* When the close began, and when the writer was killed; or 0. A kill closes too. */
     uint32_t committed;            /* The length that the log has had last, or 0. */
     int64_t date_ns;               /* The date of that entry. */
     bool is_late;                  /* The first write to the new file came a second after its creation. */

@@ -111,12 +111,9 @@ static void check_version(struct cluster *cluster, const char *name, const struc
 {
     if (record && may_be_announced(cluster, record))
         return;
-    const uint64_t until_us = record && record->killed_us ? record->killed_us : cluster->now_us;
-    const bool is_early = record && !record->closed_us && until_us - record->first_us < SECOND_US;
+    const bool is_early = record && !record->closed_us && cluster->now_us - record->first_us < SECOND_US;
     if (!record)
         violated(cluster, "Rewrite", "%s has a content that nobody wrote", name);
-    else if (is_early && record->killed_us)
-        violated(cluster, "Killed", "%s has the version of a killed writer", name);
     else if (is_early || record->committed != record->written)
         violated(cluster, "Rewrite", "%s has %u of %u words before its close", name, record->committed, record->words);
 }

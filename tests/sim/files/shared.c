@@ -34,7 +34,7 @@ static int close_own(struct job *job)
     return call_close(job->task, OWN_FD, false);
 }
 
-/* --- a worker writes for a process, and then a child does --- */
+/* --- a worker writes for a process, which then writes and is killed --- */
 
 static int let_worker_write(struct job *job)
 {
@@ -63,24 +63,20 @@ static int end_worker(struct job *job)
     return call_close(job->task, OTHER_FD, false);
 }
 
-static int die_after_child(struct job *job)
+static int write_and_die(struct job *job)
 {
-    task_fork(job->task, job_new_pid(job));
-    int code = call_write(job->task, OWN_FD, 2, bytes_of_text("c"));
-    task_fork(job->task, 0);
-    if (code == ERR_OK)
-        code = call_write(job->task, OWN_FD, 3, bytes_of_text("p"));
+    const int code = call_write(job->task, OWN_FD, 3, bytes_of_text("p"));
     return code != ERR_OK ? code : call_close(job->task, OWN_FD, true);
 }
 
 static int check_survivors(struct job *job)
 {
-    expect_committed(job, "Killed", ".wcp");
+    expect_committed(job, "Killed", ".w.p");
     return ERR_OK;
 }
 
-static job_step *const worker_steps[] = {provide_dots, open_in_place,   let_worker_write, read_and_announce,
-                                         end_worker,   die_after_child, check_survivors,  NULL};
+static job_step *const worker_steps[] = {provide_dots, open_in_place, let_worker_write, read_and_announce,
+                                         end_worker,   write_and_die, check_survivors,  NULL};
 const struct program_text worker_text = {"worker", worker_steps, job_removes_file};
 
 /* --- another host writes after a bare truncation, and after fallocate --- */

@@ -18,35 +18,53 @@ def expect_old(scene, age='old'):
 
 # --- rule 8 ---
 
-@case(8, 'a writer that gets {name} leaves the old state ({age} file, {descriptors})', name=('SIGKILL', 'SIGTERM'), age=('new', 'old'),
+@case(8, 'a writer that gets {name} {when} ({age} file, {descriptors})', name=('SIGKILL', 'SIGTERM'), age=('new', 'old'),
+      when=('before a write leaves the old state', 'after a write keeps that write'),
       descriptors=('one descriptor', 'two descriptors', 'a dup', 'a child that has ended'))
-def killed(scene, name, age, descriptors):
+def killed(scene, name, when, age, descriptors):
     if age == 'old':
         scene.plant('f')
-    writer, fd = scene.writing('f')
+    data = NEW if 'after' in when else None
+    writer, fd = scene.writing('f', data)
     if descriptors == 'two descriptors':
-        scene.writing('f', b'more', O_RDWR, writer)
+        scene.writing('f', data and data[:4], O_RDWR, writer)
     elif descriptors == 'a dup':
         writer(os.dup, fd)
     elif descriptors == 'a child that has ended':
         writer.in_child(os.getpid)
     writer.kill(getattr(signal, name))
-    expect_old(scene, age)
+    scene.expect_committed('f', data) if data else expect_old(scene, age)
 
 
-@case(8, 'a killed writer leaves the old version after {how}', how=('a write in place', 'a bare truncation', 'an append to a log'))
-def killed_after(scene, how):
+CHANGES = {'a write in place': (os.write, (b'THE',), b'THE' + OLD[3:]), 'an ftruncate': (os.ftruncate, (3,), OLD[:3]),
+           'an ftruncate to zero': (os.ftruncate, (0,), b''), 'an fallocate': (os.posix_fallocate, (0, 20), OLD.ljust(20, b'\0'))}
+
+
+@case(8, 'a kill keeps {change}', local=True, change=CHANGES)
+def killed_after(scene, change):
+    function, arguments, content = CHANGES[change]
+    scene.plant('f')
+    writer, fd = scene.writing('f', None, O_WRONLY)
+    writer(function, fd, *arguments)
+    writer.kill()
+    scene.expect_committed('f', content)
+
+
+@case(8, 'a kill undoes a truncation although the process has {what}', what=('appended to a log', 'made the file its standard error'))
+def killed_beside(scene, what):
     scene.plant('f')
     scene.plant('log')
-    writer, _ = scene.writing('f', None if how == 'a bare truncation' else NEW, O_WRONLY if how == 'a write in place' else REWRITE)
-    if how == 'an append to a log':
+    writer, fd = scene.writing('f', None)
+    if 'appended' in what:
         scene.writing('log', NEW, O_WRONLY | os.O_APPEND, writer)
+    else:
+        writer(os.dup2, fd, 2)
     writer.kill()
     expect_old(scene)
 
 
 @case(8, 'an open descriptor copies all of the old version after the writer {how} ({copies} before)', copies=('no copy', 'a copy'),
-      how=('has emptied the file and is killed', 'has written and is killed', 'has closed in vain'))
+      how=('has emptied the file and is killed', 'has closed in vain'))
 def copy_after_loss(scene, how, copies):
     scene.mkdir('small')
     scene.plant('small/f', MUCH)
@@ -65,7 +83,9 @@ def copy_after_loss(scene, how, copies):
 
 
 @case(8, 'a new descriptor copies all of the old version after a writer with {descriptors} {how} and {end}',
-      descriptors=('one descriptor', 'two descriptors'), end=('is killed', 'closes in vain'),
+      descriptors=('one descriptor', 'two descriptors'), end=('is killed',), how=('has emptied the file', 'has emptied and unlocked the file'))
+@case(8, 'a new descriptor copies all of the old version after a writer with {descriptors} {how} and {end}',
+      descriptors=('one descriptor', 'two descriptors'), end=('closes in vain',),
       how=('has emptied the file', 'has emptied and unlocked the file', 'has shortened the file', 'has written'))
 def new_copy_after_loss(scene, descriptors, how, end):
     scene.mkdir('small')
@@ -88,7 +108,12 @@ def new_copy_after_loss(scene, descriptors, how, end):
     expect('the copy', reader(calls.read_by_sendfile, fd, 2 * len(MUCH), 0), MUCH)
 
 
-@case(8, 'the next holder finds the old version after a holder of {kind} is killed (lock opened {order})', kind=('flock', 'fcntl'),
+def read_under_lock(lock, kind, path):
+    calls.lock(os.open(lock, O_RDWR), kind)
+    return calls.get(path)
+
+
+@case(8, 'the next holder finds the writes of a killed holder of {kind} (lock opened {order})', local=True, kind=('flock', 'fcntl'),
       order=('first', 'last'))
 def killed_holder(scene, kind, order):
     scene.plant('f')
@@ -96,10 +121,11 @@ def killed_holder(scene, kind, order):
     holder = Process()
     fds = {name: holder(os.open, scene.here(name), O_RDWR) for name in (('lock', 'f') if order == 'first' else ('f', 'lock'))}
     holder(calls.lock, fds['lock'], kind)
-    holder(os.write, fds['f'], b'half')
+    holder(os.write, fds['f'], NEW)
+    successor = Process()
+    successor.begin(read_under_lock, scene.there('lock'), kind, scene.there('f'))
     holder.kill()
-    Process()(calls.pass_lock, scene.there('lock'), kind)
-    expect_old(scene)
+    expect('what the next holder reads', successor.result(), NEW)
 
 
 @case(8, 'a killed {who} takes nothing from a writer that lives', local=True, who=('child', 'reader', 'unrelated writer'))
@@ -114,23 +140,12 @@ def survivor(scene, who):
     scene.expect_committed('f', NEW)
 
 
-@case(8, 'a killed writer keeps its log: {why}', local=True,
-      why=('standard error', 'standard error beside its first descriptor', 'an earlier commit', 'an earlier announcement', 'SIGPIPE'))
-def logs(scene, why):
-    scene.plant('f')
-    writer, fd = scene.writing('f', None)
-    if why.startswith('standard error'):
-        writer(os.dup2, fd, 2)
-    if why == 'standard error':
-        writer(os.close, fd)
-        fd = 2
-    elif why == 'SIGPIPE':
-        writer(signal.signal, signal.SIGPIPE, signal.SIG_DFL)
-    writer(os.write, fd, NEW)
-    if why.startswith('an earlier'):
-        writer(*(os.fsync, fd) if why == 'an earlier commit' else (os.mkdir, scene.here('d')))
+@case(8, 'a killed writer keeps what it has written after a commit', local=True)
+def after_commit(scene):
+    writer, fd = scene.writing('f')
+    writer(os.fsync, fd)
     writer(os.write, fd, b'last words')
-    writer.kill(signal.SIGPIPE if why == 'SIGPIPE' else signal.SIGKILL)
+    writer.kill()
     scene.expect_committed('f', NEW + b'last words')
 
 

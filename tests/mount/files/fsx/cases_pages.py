@@ -1,11 +1,10 @@
-"""Directed cases for programs that use the kernel's pages (rules 6 and 8), or that keep two files in step (rule 8)."""
+"""Directed cases for programs that use the kernel's pages (rules 6 and 8)."""
 import os
 from os import O_CREAT, O_RDWR, O_TRUNC, O_WRONLY, SEEK_SET
 
 import calls
 import ways
 from cases import NEW, OLD, case, expect
-from cases_losses import expect_old
 from cases_readers import PLACES, by_sendfile, versions
 from process import Process
 
@@ -49,14 +48,14 @@ def close_commits_stores(scene):
     scene.expect_committed('f', STORED)
 
 
-@case(8, 'a killed writer that maps its {age} file alone leaves the old state', needs='shared_mappings', age=('new', 'old'))
+@case(8, 'stores into a rewrite outlive the kill of their only process ({age} file)', local=True, needs='shared_mappings', age=('new', 'old'))
 def own_stores(scene, age):
     if age == 'old':
         scene.plant('f')
     writer, fd = mapping(scene, O_RDWR | O_CREAT | O_TRUNC)
     writer(ways.store, fd, NEW, 0)
     writer.kill()
-    expect_old(scene, age)
+    scene.expect_committed('f', STORED)
 
 
 @case(8, "a child's stores into a rewrite stay if the child ends {when} its parent's kill", local=True, needs='shared_mappings',
@@ -71,68 +70,17 @@ def heirs_stores(scene, when):
     scene.expect_committed('f', STORED)
 
 
-# --- rule 8: files in step ---
-
-def changing_database(scene):
-    """Returns a process that has locked the file db, and its descriptor."""
-    scene.plant('db')
-    process, fd = scene.writing('db', None, O_RDWR)
-    process(calls.lock, fd, 'fcntl')
-    return process, fd
-
-
-@case(8, 'a journal outlives a kill with its database, which {why}', local=True,
-      why=('has had a commit before', 'has a commit afterwards', 'another process has read', 'another process writes too'))
-def journal(scene, why):
-    writer, fd = changing_database(scene)
-    other, other_fd = scene.writing('db', None, O_RDWR)
-    if 'before' in why:
-        writer(os.pwrite, fd, OLD, 0)
-        writer(os.fsync, fd)
-    scene.writing('journal', OLD, O_WRONLY | O_CREAT, writer)
-    writer(os.pwrite, fd, NEW, 0)
-    if 'before' not in why:
-        other(*{'afterwards': (os.fsync, other_fd), 'read': (os.read, other_fd, 1), 'too': (os.write, other_fd, NEW[:1])}[why.split()[-1]])
-    writer.kill()
-    other(os.close, other_fd)
-    scene.expect_committed('db', NEW)
-    scene.expect_committed('journal', OLD)
-
-
-@case(8, 'a database outlives a kill with the log that its process has written over', local=True)
-def checkpoint(scene):
-    writer, fd = changing_database(scene)
-    log = scene.writing('log', NEW, O_WRONLY | O_CREAT, writer)[1]
-    writer(os.fsync, log)
-    writer(os.pwrite, fd, NEW, 0)
-    writer(os.pwrite, log, BLANK, 0)
-    writer.kill()
-    scene.expect_committed('log', BLANK)
-    scene.expect_committed('db', NEW)
-
-
-@case(8, 'a log outlives a kill with the mapped index that points into it', local=True, needs='shared_mappings')
-def index(scene):
+@case(8, 'a journal outlives a kill with its mapped database', local=True, needs='shared_mappings')
+def journal(scene):
     scene.plant('f', BLANK)
-    scene.plant('log')
+    scene.plant('journal', b'')
     writer, fd = mapping(scene)
     writer(calls.lock, fd, 'fcntl')
-    scene.writing('log', NEW, O_WRONLY, writer)
+    scene.writing('journal', OLD, O_WRONLY | O_TRUNC, writer)
     writer(ways.store, fd, NEW, 0)
     writer.kill()
     scene.expect_committed('f', STORED)
-    scene.expect_committed('log', NEW)
-
-
-@case(8, 'a kill drops a first change to a locked file, and {beside}', beside=('nothing else', 'its journal'))
-def nothing_depends(scene, beside):
-    writer, fd = changing_database(scene)
-    if 'journal' in beside:
-        scene.writing('f', OLD, O_WRONLY | O_CREAT, writer)
-    writer(os.pwrite, fd, NEW, 0)
-    writer.kill()
-    expect_old(scene, 'new')
-    scene.expect_committed('db', OLD)
+    scene.expect_committed('journal', OLD)
 
 
 # --- rule 6 ---

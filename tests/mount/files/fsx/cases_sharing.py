@@ -121,22 +121,6 @@ def bounded(scene):
     os.truncate(scene.here('f'), 0)
 
 
-@case(8, 'the writes of a killed process stay if {why}', local=True,
-      why=('a child has written too', 'another process has read them in place', 'it has renamed something since the creation'))
-def spared(scene, why):
-    scene.plant('other' if 'renamed' in why else 'f')
-    reader, reading = scene.writing('f', None, O_RDWR) if 'read' in why else (None, None)
-    writer, fd = scene.writing('f', None, O_WRONLY if reader else REWRITE)
-    if 'renamed' in why:
-        writer(os.rename, scene.here('other'), scene.here('current'))
-    (writer.in_child if 'child' in why else writer)(os.write, fd, NEW[:5])
-    writer(os.write, fd, NEW[5:])
-    if reader:
-        expect('what the other process reads', reader(os.read, reading, 100), NEW)
-    writer.kill()
-    scene.expect_committed('f', NEW)
-
-
 @case(8, 'a job that has inherited its output loses nothing when it kills a child', local=True)
 def job_kills(scene):
     starter, fd = scene.writing('f', None)
@@ -148,14 +132,15 @@ def job_kills(scene):
     scene.expect_committed('f', NEW)
 
 
-@case(8, 'a killed writer leaves the old version when its idle child {ends} later', ends=('exits', 'is killed'))
-def idle_heir(scene, ends):
+@case(8, 'a killed writer leaves {what} when its idle child {ends} later', what=('the old version', 'its write'), ends=('exits', 'is killed'))
+def idle_heir(scene, what, ends):
     scene.plant('f')
-    writer, _ = scene.writing('f')
+    data = NEW if 'write' in what else None
+    writer, _ = scene.writing('f', data)
     child = Process(writer)
     writer.kill()
     child.exit() if ends == 'exits' else child.kill()
-    expect_old(scene)
+    scene.expect_committed('f', data) if data else expect_old(scene)
 
 
 @case(11, 'during a bare truncation, this host shows an empty file and other hosts show the old one')

@@ -433,7 +433,7 @@ def directory_time(scene, fate):
         pass_a_tick()
 
     pass_a_tick()
-    writer, fd = scene.writing('d/f')
+    writer, fd = scene.writing('d/f', None if fate == 'loses its writer' else NEW)
     look()
     if fate == 'loses its writer':
         writer.kill()
@@ -449,7 +449,7 @@ def directory_time(scene, fate):
 def sync_follows_removal(scene):
     """The name is hidden just before its removal is sent. Only a listing without a pause meets that moment."""
     for _ in range(100):
-        writer, _ = scene.writing('f')
+        writer, _ = scene.writing('f', None)
         before = os.stat(scene.here()).st_mtime_ns
         os.kill(writer.pid, signal.SIGKILL)
         deadline = time.monotonic() + PATIENCE_S

@@ -4,8 +4,8 @@
 `play` lets writers and a reader work on the store, and strikes at a random moment of each round. SUPERVISOR is the mount's pid.
 The blows `quota` and `size` kill nobody. A writer exports into the store's directory, and the export exceeds that limit.
 
-No store may be damaged, and no acknowledged transaction may be missing. There are two exceptions. A store that never syncs may lose
-transactions when its writer is killed, unless each transaction ends with an unlock. After the death of the mount's worker, the programs may get errors."""
+No store may be damaged, and no acknowledged transaction may be missing. After the death of the mount's worker, the programs may get
+errors."""
 import collections
 import contextlib
 import functools
@@ -23,12 +23,12 @@ import stores
 import ways
 from process import Failure, comes_true
 
-Store = collections.namedtuple('Store', 'connect syncs is_shared has_journal unlocks', defaults=(True, True, False))
+Store = collections.namedtuple('Store', 'connect syncs is_shared has_journal', defaults=(True, True))
 STORES = {}
 for name, syncs in ('synced', True), ('unsynced', False):
     for journal in 'delete', 'truncate', 'persist', 'wal', 'memory', 'off':
         STORES[f'sqlite-{journal}-{name}'] = Store(functools.partial(stores.Sqlite, journal=journal), syncs,
-                                                   has_journal=journal not in ('memory', 'off'), unlocks=True)
+                                                   has_journal=journal not in ('memory', 'off'))
     STORES[f'sqlite-exclusive-wal-{name}'] = Store(functools.partial(stores.Sqlite, journal='wal', locking='exclusive'), syncs, False)
     STORES[f'leveldb-{name}'] = Store(stores.LevelDb, syncs, False)
     STORES[f'lmdb-{name}'] = Store(functools.partial(stores.Lmdb, writemap=False), syncs)
@@ -191,7 +191,7 @@ def play(directory, name, blow, rounds, supervisor=None):
         calls.catch_up(directory)  # The kernel releases the files of a process after its end.
         stored = in_child(stored_count, store, directory)
         is_lost = min(counts) <= before or len(set(counts)) < len(counts) or stored < max(counts)
-        if stored < before or (is_lost and (store.syncs or store.unlocks or blow != 'writer')):
+        if stored < before or is_lost:
             raise Failure(f'the count has gone from {before} to {stored}, but the writers have got {sorted(counts)}')
         before = stored
     print(f'{before} transactions')

@@ -29,7 +29,6 @@ class File:
     mode: int = NEW_MODE
     creator: tuple = None  # It is set until the first commit. Until then, only the creator's host has the name.
     commits: int = 0  # in the present step
-    locked_on: frozenset = frozenset()  # the hosts on which a lock was taken on it
     copied_on: frozenset = frozenset()  # the hosts that have copied its pages
     undefined: bool = False  # The file was removed while it had a writer, and each host has its own content.
 
@@ -45,8 +44,7 @@ class Buffer:
     is_cut: bool = False  # It was emptied by ftruncate(2), which an unlock or a removal may commit.
     paged: bool = False  # A writer has copied the file through the kernel's pages, which all processes of the host share.
     by_open: bool = False  # An open has emptied or created the file.
-    is_read: bool = False  # Another process may have read it.
-    in_step: bool = False  # One of its writers has changed a locked file in place, and has had a commit meanwhile.
+    is_written: bool = False  # A write or an ftruncate(2) has followed the last open that emptied the file.
     removes: bytes = None  # It is a bare truncation of this content.
 
     def empties(self):
@@ -79,10 +77,7 @@ class Descriptor:
     ends: int = 0  # how many reads in a row have returned end-of-file
     silent: bool = False  # It has emptied the file, and has not written since.
     overtaken: bool = False  # Another process has filled the file meanwhile.
-    creates: bool = False
-    renamed: bool = False  # It has created its file, and its process or a child has renamed something since.
-    dirty: bool = False
-    is_log: bool = False  # One of its writes has been committed.
+    has_written: bool = False  # ftruncate(2) counts too.
 
     def writable(self):
         return self.flags & O_ACCMODE != O_RDONLY
@@ -156,10 +151,6 @@ class World:
     def is_rewritten(self, process, file):
         return any(buffer.empties() for buffer in self.on_host(process, file))
 
-    def changes_locked_file(self, process):
-        return any(process in each.writers and each.edits and not each.empties() and process[0] in self.files[each.file].locked_on
-                   for each in self.buffers)
-
     def is_buffered(self, buffer):
         return any(each is buffer for each in self.buffers)
 
@@ -172,16 +163,10 @@ class World:
         """Rule 2: the edits are applied to the committed content as one change."""
         if not self.is_buffered(buffer):
             return
-        for process in filter(self.changes_locked_file, buffer.writers):
-            for other in self.buffers:
-                other.in_step |= process in other.writers
         self.drop(buffer)
         file = self.files[buffer.file]
         self.change(buffer.file, buffer.edits, buffer.writers)
         file.mode = buffer.mode or file.mode
-        for descriptor in self.opened(buffer.file):
-            if descriptor.process in buffer.writers and descriptor.dirty:
-                descriptor.dirty, descriptor.is_log = False, True
         if creator := file.creator:
             file.creator = None
             self.announce(creator, lambda earlier: buffer.file in earlier.precedes)
@@ -243,22 +228,23 @@ class World:
 
     # --- writers ---
 
-    def buffer_for(self, process, file, empties):
-        """Rule 1. Changes in place that a kill of the rewriter must not undo may be committed first (rule 8)."""
+    def buffer_for(self, process, file, empties, by_open):
+        """Rule 1. Changes in place may be committed before a truncation, except before their writer's own ftruncate(2)."""
         self.commit_some([each for each in self.on_host(process, file)
-                          if empties and not each.empties() and (each.is_read or each.in_step or process not in each.writers)])
+                          if empties and not each.empties() and (by_open or process not in each.writers)])
         if not self.on_host(process, file):
             self.buffers.append(Buffer(file, frozenset({process})))
         buffer, = self.on_host(process, file)
         buffer.writers |= {process}
         return buffer
 
-    def edit(self, process, file, edit):
-        buffer = self.buffer_for(process, file, edit == EMPTY)
+    def edit(self, process, file, edit, by_open=False):
+        buffer = self.buffer_for(process, file, edit == EMPTY, by_open)
+        buffer.by_open |= by_open
+        buffer.is_written = not by_open
         if edit == EMPTY:
             self.end_version(buffer)
             buffer.edits, buffer.precedes = (), frozenset()
-            self.cut_writes(buffer)
         buffer.edits += (edit,)
         buffer.removes = self.files[file].content if edit == EMPTY else None
         for descriptor in self.opened(file, process):
@@ -268,14 +254,9 @@ class World:
     def begin_write(self, descriptor):
         """Rule 11: the first write may replace what another process has put into the file since the truncation."""
         if descriptor.overtaken and self.may():
-            self.edit(descriptor.process, descriptor.file, EMPTY).by_open = True
+            self.edit(descriptor.process, descriptor.file, EMPTY, by_open=True)
         descriptor.silent = descriptor.overtaken = False
-
-    def cut_writes(self, buffer):
-        """A write that a truncation has removed need not count as committed later (rule 8)."""
-        for descriptor in self.opened(buffer.file):
-            if descriptor.process in buffer.writers and descriptor.dirty and not descriptor.is_log:
-                descriptor.dirty = self.may()
+        descriptor.has_written = True
 
     def create(self, process, name):
         """The name is an announcement, at the latest when another host sees it."""
@@ -288,15 +269,14 @@ class World:
         self.buffers.append(Buffer(file, frozenset({process}), by_open=True))
 
     def open(self, process, slot, name, flags):
-        if creates := name not in self.names:
+        if name not in self.names:
             self.create(process, name)
         elif flags & O_TRUNC:
-            self.edit(process, self.names[name], EMPTY).by_open = True
+            self.edit(process, self.names[name], EMPTY, by_open=True)
         else:
             self.meet_writers(process, self.names[name], flags & O_ACCMODE == O_RDONLY)
         file = self.names[name]
-        self.descriptors[process, slot] = Descriptor(process, file, flags, (), silent=bool(flags & O_TRUNC), creates=creates)
-        self.descriptors[process, slot].dirty = bool(flags & O_TRUNC) and self.may()
+        self.descriptors[process, slot] = Descriptor(process, file, flags, (), silent=bool(flags & O_TRUNC))
 
     def meet_writers(self, process, file, only_reads):
         """An open for reading waits for the commit of what unrelated processes on its host have written.
@@ -316,7 +296,6 @@ class World:
         if descriptor.flags & O_APPEND:
             offset = len(self.newest(process, descriptor.file))
         buffer = self.edit(process, descriptor.file, (offset, data))
-        descriptor.dirty = True
         if descriptor.flags & (O_APPEND | O_SYNC):
             self.commit(buffer)
         return len(data)
@@ -325,7 +304,6 @@ class World:
         descriptor = self.descriptors[process, slot]
         self.begin_write(descriptor)
         self.edit(process, descriptor.file, (size, None)).is_cut = True
-        descriptor.dirty = descriptor.dirty or self.may()
 
     def truncate(self, process, name, size):
         """truncate(2) commits the buffered writes, and then the new size."""
@@ -375,17 +353,12 @@ class World:
                 self.close(process, slot)
 
     def kill(self, process):
-        """Rule 8: the writes are discarded, unless an earlier write of their descriptor has been committed.
+        """Rule 8: a kill is an exit, but a file that the process has only emptied or created keeps its old state.
 
-        Changes in place stay if another process has read them, and a new file stays after a rename. A process that changes a
-        locked file in place keeps all of its buffers if it keeps one. A child may have stored into pages."""
-        for buffer in 2 * [each for each in self.buffers if process in each.writers]:
-            writers = [each for each in self.opened(buffer.file, process) if each.writable()]
-            logs = [each.is_log for each in writers]
-            may_stay = any(logs) or buffer.is_read or buffer.in_step or buffer.paged or any(each.renamed for each in writers)
-            if may_stay and (all(logs) or self.may()):
-                self.commit(buffer)
+        If the truncation has replaced writes of the process, it may be committed in their place."""
         for buffer in [each for each in self.buffers if process in each.writers]:
+            if buffer.is_written or (any(each.has_written for each in self.opened(buffer.file, process)) and self.may()):
+                continue
             if buffer.empties():
                 self.end_version(buffer)
             self.drop(buffer)
@@ -411,7 +384,6 @@ class World:
 
     def lock_and_unlock(self, process, slot):
         self.take_lock(process)
-        self.files[self.descriptors[process, slot].file].locked_on |= {process[0]}
         self.announce_file(process, self.descriptors[process, slot].file)
 
     def announce_file(self, process, file):
@@ -440,8 +412,6 @@ class World:
         self.names[target] = self.names[name]
 
     def rename(self, process, name, target):
-        for descriptor in self.descriptors.values():
-            descriptor.renamed |= descriptor.creates and descriptor.process == process
         self.publish(process, name)
         if target in self.names:
             self.unlink(process, target)
@@ -473,10 +443,6 @@ class World:
                 descriptor.used &= descriptor.replaced or not buffer.empties()
                 self.replace(descriptor, self.files[buffer.file].content)
 
-    def note_read(self, process, file):
-        for buffer in self.on_host(process, file):
-            buffer.is_read |= not buffer.empties() and not self.files[file].creator
-
     def may_move(self, descriptor):
         """Notes a use of the descriptor. Returns whether the rules allow either the kept version or the newest."""
         was_used, descriptor.used = descriptor.used, True
@@ -503,8 +469,6 @@ class World:
         descriptor = self.descriptors[process, slot]
         if descriptor.replaced and self.forgets and self.may():
             return ERROR
-        if not self.own(process, descriptor.file):
-            self.note_read(process, descriptor.file)
         content = self.version_for(descriptor, offset)
         data = content[offset:offset + length]
         descriptor.ends = 0 if data else descriptor.ends + 1
@@ -553,8 +517,6 @@ class World:
         return len(self.newest(process, self.names[name]))
 
     def cat(self, process, name):
-        """A child may make this call, and then counts as another reader than the writer."""
         file = self.names[name]
         self.meet_writers(process, file, True)
-        self.note_read(process, file)
         return self.newest(process, file)

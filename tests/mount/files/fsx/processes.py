@@ -131,13 +131,13 @@ class Script:
     """Turns steps into calls. These are the differences from a local disk that WRITING in pactfs-semantics(7) states:
 
     - A read-only descriptor keeps its version until it moves on. Its results in between are not compared.
-    - A kill undoes the killed process's own writes. So a victim that has written syncs first.
+    - A kill undoes an O_TRUNC that no write has followed. So such a victim syncs first.
     - The first write after O_TRUNC replaces a rewrite that another process has finished. So that writer truncates again.
       An fallocate within the file changes nothing, and is no write.
     - Other hosts do not see a bare O_TRUNC. With two hosts, a write therefore follows it."""
 
     def __init__(self, cast, steps):
-        self.cast, self.calls, self.excused, self.unsynced, self.size = cast, [], set(), set(), FIRST_SIZE
+        self.cast, self.calls, self.excused, self.size = cast, [], set(), FIRST_SIZE
         self.opens = {actor: Open(O_RDWR) for actor in ACTORS} if cast.shape == 'daemon' else {}
         for actor, kind, *arguments in steps:
             if self.is_possible(actor, kind):
@@ -193,13 +193,12 @@ class Script:
             own.silent = False
             if own.overtaken:
                 self.add(actor, 'ftruncate', 0)
-        if kind == 'kill' and actor in self.unsynced:
+        if kind == 'kill' and own and own.silent:
             self.add(actor, 'fsync')
         if kind == 'open':
             own = self.opens[actor] = Open(arguments[0], silent=bool(arguments[0] & O_TRUNC))
         if changes or (kind == 'open' and own.silent):
             self.note_change(actor, kind == 'open' or (kind, *arguments) == ('ftruncate', 0))
-            self.unsynced.add(actor)
         if kind == 'echo':
             self.note_change(actor, True)
         if kind == 'echo' or (kind in ('close', 'kill') and own and own.flags & O_TRUNC and not own.silent):
@@ -211,7 +210,6 @@ class Script:
             self.excused.add(len(self.calls))
         if kind in ('close', 'kill'):
             self.opens.pop(actor, None)
-            self.unsynced.discard(actor)
         self.size = self.size_after(own, kind, arguments)
         self.calls.append((actor, kind, *arguments))
 
