@@ -20,8 +20,8 @@ static const char *const warnings[UNSEEN_KINDS] = {
     [UNSEEN_PROCESS] = "a caller is in a pid namespace that this mount cannot see, so its files may be shown half "
                        "written, and fstat may not show the version that it reads; run pactfs in that namespace or "
                        "above it, with a matching /proc (docker: --pid host)",
-    [UNSEEN_DESCRIPTORS] = "the open files of a caller cannot be seen, so its files may be shown half written, also "
-                           "after a kill; give pactfs CAP_SYS_PTRACE",
+    [UNSEEN_DESCRIPTORS] = "the open files of a caller cannot be seen, so its files may be shown half written, or "
+                           "empty after a kill; give pactfs CAP_SYS_PTRACE",
     [UNSEEN_CALL] =
         "the system call of a caller cannot be seen, so its stat does not wait for a rewrite, its fstat and "
         "sendfile may show a newer version than read, and its chmod may use an old path; give pactfs "
