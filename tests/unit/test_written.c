@@ -394,6 +394,68 @@ static void an_outage_puts_a_commit_off_unless_a_close_waits(void **unused)
     assert_true(written_report(machine, fd) == ERR_NO_QUORUM && !machine->versions);
 }
 
+static struct descriptor *open_interrupted(void)
+{
+    struct descriptor *fd = open_emptied(PARENT);
+    world_put(fd, PARENT, 0, "half");
+    written_interrupted(fd);
+    return fd;
+}
+
+static void a_rewrite_without_its_last_write_fails_its_close(void **)
+{
+    enum pages_fate pages;
+    struct descriptor *fd = open_interrupted();
+    assert_false(world_close_by(fd, PARENT, false)->waits);
+    assert_int_equal(written_flushed(machine, fd, &pages), ERR_IO);
+    assert_true(world.loss_count == 1 && !machine->versions);
+    assert_committed("........");
+}
+
+/* Neither the timer, nor an unlock, nor a reader's open or fsync may commit or drop the rewrite meanwhile. */
+static void a_repeated_write_completes_a_rewrite(void **)
+{
+    struct descriptor *fd = open_interrupted();
+    const struct visit visit = {.kind = VISIT_OPENS, .may_wait = true, .family = world_actor_of(STRANGER).family};
+    world_pass(5 * INTERVAL_MS, true);
+    assert_ended(world_announce(PARENT, (struct announcement){.releases = true}), ERR_OK);
+    assert_false(written_must_wait(machine, the_file->written, &visit));
+    written_sync(machine, open_fd(STRANGER, READ), &visit.family, nullptr);
+    assert_int_equal(machine->versions->state, PENDING_WRITTEN);
+    world_put(fd, PARENT, 4, "+rest");
+    world_pass(INTERVAL_MS, true);
+    world_answer(ERR_OK);
+    assert_committed("half+rest");
+}
+
+static void a_rename_does_not_publish_an_incomplete_rewrite(void **)
+{
+    open_interrupted();
+    assert_ended(world_announce(PARENT, (struct announcement){.named = {the_file->written}}), ERR_IO);
+    open_interrupted();
+    assert_ended(world_settle(the_file, PARENT), ERR_IO);
+    assert_null(machine->versions);
+}
+
+static void a_failed_write_drops_no_change_in_place_and_no_new_file(void **)
+{
+    struct descriptor *fd = open_fd(PARENT, WRITE);
+    world_put(fd, PARENT, 0, "new");
+    written_interrupted(fd);
+    assert_kill_commits(fd, "new.....");
+    world_make_unborn(the_file);
+    world_tell_tree(the_file);
+    assert_kill_commits(open_interrupted(), "half");
+}
+
+static void an_outage_does_not_commit_a_truncation_without_its_append(void **)
+{
+    const struct call *call = world_append(open_emptied(PARENT), PARENT, "new");
+    world_answer(ERR_NO_QUORUM);
+    assert_ended(call, ERR_NO_QUORUM);
+    assert_null(machine->versions);
+}
+
 static void a_loss_reaches_each_writer_and_drops_later_writes(void **unused)
 {
     (void)unused;
@@ -680,6 +742,11 @@ int main(void)
         CASE(a_second_descriptor_of_a_killed_creator_publishes_nothing),
         CASE(a_commit_does_not_repeat_a_mode_that_was_sent_ahead),
         CASE(an_outage_puts_a_commit_off_unless_a_close_waits),
+        CASE(a_rewrite_without_its_last_write_fails_its_close),
+        CASE(a_repeated_write_completes_a_rewrite),
+        CASE(a_rename_does_not_publish_an_incomplete_rewrite),
+        CASE(a_failed_write_drops_no_change_in_place_and_no_new_file),
+        CASE(an_outage_does_not_commit_a_truncation_without_its_append),
         CASE(a_loss_reaches_each_writer_and_drops_later_writes),
         CASE(a_loss_fails_one_fsync_unless_a_write_has_reported_it),
         CASE(a_rewrite_replaces_a_loss_except_for_its_descriptor),

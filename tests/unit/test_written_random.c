@@ -83,7 +83,8 @@ static void store_any(struct descriptor *descriptor)
 static void close_by_kill(struct descriptor *descriptor)
 {
     const struct pending_version *buffer = pending_of(descriptor);
-    const bool must_commit = buffer && buffer->written_ms && *has_written(descriptor->owner);
+    const bool must_commit =
+        buffer && buffer->written_ms && !pending_is_incomplete(buffer) && *has_written(descriptor->owner);
     const struct call *call = world_close_by(descriptor, descriptor->opener, true);
     if (must_commit && descriptor->writes)
         assert_true(call->waits && !pending_of(descriptor));
@@ -145,8 +146,10 @@ static void write_any(struct descriptor *descriptor, const struct actor *actor)
         written_empty(machine, descriptor, actor, family_process(&actor->family));
     } else if (kind < 15) {
         assert_int_equal(written_resize(machine, descriptor, actor, pick(2) * pick(12)), ERR_OK);
-    } else if (kind < 19 && call) {
+    } else if (kind < 18 && call) {
         world_append(descriptor, actor->family.pids[0], "+");
+    } else if (kind < 19) {
+        written_interrupted(descriptor);
     } else {
         assert_int_equal(written_resize(machine, descriptor, actor, LIMIT_FILE_BYTES + 1), ERR_TOO_BIG);
         written_refused(machine, descriptor, ERR_TOO_BIG);
@@ -353,7 +356,7 @@ static void give_any_input(void)
         assert_true(!call->waits || world.flight_count || written_due_ms(machine) <= machine->now_ms + REWRITE_WAIT_MS);
 }
 
-/* Once all is well, the timers alone commit everything that is written. */
+/* Once all is well, the timers alone commit everything that is written and complete. */
 static void drain(void)
 {
     world_set_session(machine->session ? machine->session : ++world.sessions);
@@ -366,7 +369,8 @@ static void drain(void)
             world_answer(ERR_OK);
     }
     for (const struct pending_version *version = machine->versions; version; version = version->all_next)
-        assert_true(version->state == PENDING_EMPTY || version->file->committed.state == FILE_TEXT);
+        assert_true(version->state == PENDING_EMPTY || version->file->committed.state == FILE_TEXT ||
+                    pending_is_incomplete(version));
     for (const struct call *call = world.calls; call < world.calls + CALLS; call++)
         assert_false(call->waits);
 }

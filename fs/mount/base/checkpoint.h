@@ -22,6 +22,7 @@ enum checkpoint_section {
     SECTION_SHOWN = 3,
     SECTION_FSTAT = 4,
     SECTION_CONFLICTS = 5,
+    SECTION_INTERRUPTED = 6,
     SECTION_END,
 };
 

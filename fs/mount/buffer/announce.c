@@ -56,6 +56,7 @@ void written_settle(struct written *written, struct written_file *file, const st
                     struct waiter *waiter)
 {
     struct pending_version *version, *next;
+    pending_fail_incomplete(written, pending_buffer(file));
     report_losses_in(file, &actor->family, waiter);
     DL_FOREACH_SAFE((WRITTEN_BUG(ATTR_FIRST) ? NULL : file->versions), version, next)
     {
@@ -91,7 +92,7 @@ static bool must_precede(const struct pending_version *version, const struct ann
 {
     const enum file_state state = version->file->committed.state;
     if (WRITTEN_BUG(ONLY_NAMED_FILE) || version->file == announcement->doomed || state == FILE_REMOVED ||
-        state == FILE_TEXT || !has_data(version, announcement))
+        state == FILE_TEXT || !has_data(version, announcement) || pending_is_incomplete(version))
         return false;
     /* A close will commit such a file. On a busy mount, announcements would otherwise show half of every rewrite. */
     if ((version->by_open && !announcement->syncs) || WRITTEN_BUG(ONLY_OWN_BUFFERS))
@@ -129,6 +130,9 @@ void written_announce(struct written *written, const struct announcement *announ
                       struct waiter *waiter)
 {
     struct pending_version *version;
+    for (size_t i = 0; i < 2; i++)
+        if (announcement->named[i])
+            pending_fail_incomplete(written, pending_buffer(announcement->named[i]));
     if (!announcement->unheard)
         report_losses(written, announcement, &actor->family, waiter);
     DL_FOREACH2(written->versions, version, all_next)

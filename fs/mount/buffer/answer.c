@@ -88,6 +88,13 @@ static bool has_final_waiter(const struct pending_version *version)
     return false;
 }
 
+/* Returns whether the append is the last write of its descriptor's rewrite. */
+static bool append_ends_rewrite(const struct pending_version *version)
+{
+    return pending_appends(version) && pending_has_writer(version, version->subject) && pending_is_whole(version) &&
+           version->file->committed.state == FILE_NAMED;
+}
+
 /* Only buffered writes are sent again, and never an append. If the commit did succeed, the repetition adds
  * nothing, but it overwrites what another host has written to the same bytes since. This lets a log that stays open
  * survive an outage. */
@@ -95,7 +102,8 @@ static void put_off(struct written *written, struct written_file *file, int code
 {
     struct pending_version *version = file->versions, *next;
     while (version && pending_is_sealed(version)) {
-        const bool is_lost = version->state == PENDING_QUEUED && has_final_waiter(version);
+        const bool is_lost =
+            version->state == PENDING_QUEUED && (has_final_waiter(version) || append_ends_rewrite(version));
         if (is_lost)
             pending_fail(written, version, code);
         version = is_lost ? file->versions : version->next;

@@ -69,6 +69,12 @@ void pending_fail(struct written *written, struct pending_version *version, int 
     pending_fail_broken(written, file);
 }
 
+void pending_fail_incomplete(struct written *written, struct pending_version *buffer)
+{
+    if (pending_is_incomplete(buffer))
+        pending_fail(written, buffer, ERR_IO);
+}
+
 void descriptor_lose_worker(struct written *written, struct descriptor *descriptor)
 {
     const struct bookmark *bookmark = descriptor->bookmark;

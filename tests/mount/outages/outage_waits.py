@@ -170,6 +170,47 @@ def link_down():
     await_session('in_flight', 0)
 
 
+def fail_at_interrupt():
+    def handler(*_):
+        raise InterruptedError(errno.EINTR, 'interrupted')
+    signal.signal(signal.SIGINT, handler)
+
+
+def rewriter(name, flags):
+    """Returns the write that follows an open with these flags. Without O_TRUNC, ftruncate(2) empties the file later."""
+    call = Call(name, None, os.write, b'new')
+    call.process(fail_at_interrupt)
+    call.target = call.process(os.open, call.target, O_WRONLY | flags)
+    return call
+
+
+def interrupted_rewrites():
+    """The writers close their files only after a reload, and after the timer has committed a later write."""
+    flags = {'closed': O_TRUNC, 'appended': O_TRUNC | O_APPEND, 'cut': 0, 'repeated': O_TRUNC, 'redirected': O_TRUNC}
+    make_files(*flags, 'later')
+    calls = {name: rewriter(name, its) for name, its in flags.items()}
+    shell = calls['redirected'].process
+    calls['redirected'].process = Process(shell)
+    calls['cut'].process(os.ftruncate, calls['cut'].target, 0)  # Its commit is due only when writes wait.
+    cut_link()
+    await_refusals()
+    begin_all(*calls.values())
+    command = calls.pop('redirected')
+    command.process.kill(signal.SIGTERM)
+    for call in calls.values():
+        os.kill(call.process.pid, signal.SIGINT)
+        assert call.error() == 'EINTR', call.name
+    restore_link()
+    subprocess.run([f'{os.environ["PACT_BIN"]}/pactfs', '--reload', HERE], check=True)
+    os.write(os.open(HERE / 'later', O_WRONLY), b'new')
+    assert comes_true(lambda: committed('later') == b'new')
+    calls['repeated'].process(os.write, calls['repeated'].target, b'new')
+    closes = {name: outcome(call.process, os.close, call.target) for name, call in calls.items()}
+    closes['redirected'] = outcome(shell, os.close, command.target)
+    results = {name: (closes[name], committed(name)) for name in flags}
+    assert results == dict.fromkeys(flags, ('EIO', b'old')) | {'repeated': (None, b'new')}, results
+
+
 def set_quota(text):
     """Returns the call, whose open has emptied the quota's buffer."""
     call = Call('.pact/quota', None, os.write, text)

@@ -37,6 +37,7 @@ play "calls wait while the link is down, and changes of names fail" link_down $p
 play "calls wait while the link is silent" link_silent $patient
 KEYS=$WORK/writer play "calls wait with a granted key and commit=0" link_down $patient,commit=0
 play "a signal ends a wait, and so does the mount's end" signals $patient
+play "a rewrite whose last write a signal has ended is not committed" interrupted_rewrites $patient,commit=6s
 play "a new quota is checked after a reconnect, and is buffered when the link falls silent" quota_writes $patient
 play "a call that has waited meets the other host's files and locks" meets_changes $patient
 play "a call outlasts two outages" two_outages $patient
