@@ -296,8 +296,10 @@ void host_session(struct mount *mount, uint64_t session)
 
 struct actor task_actor(const struct task *task)
 {
-    return (struct actor){
-        .family = task->family, .author.pid = (uint32_t)task->family.pids[0], .wall_ns = clock_wall_ns()};
+    return (struct actor){.family = task->family,
+                          .author.pid = (uint32_t)task->family.pids[0],
+                          .wall_ns = clock_wall_ns(),
+                          .stamp_ns = clock_wall_ns()};
 }
 
 static void restore_handle(struct task *task, struct handle *handle)
