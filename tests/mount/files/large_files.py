@@ -148,7 +148,7 @@ def full_mount():
         files = [os.open('%s.%d' % (PATH, i), O_WRONLY | O_CREAT) for i in range(17)]
         assert all(os.write(fd, data) == len(data) for fd in files[1:])
         assert error_of(os.write, files[0], b'x') == errno.ENOSPC
-        for fd in files:
+        for fd in files[1:]:
             os.ftruncate(fd, 0)
         os._exit(0)
     assert os.waitstatus_to_exitcode(os.wait()[1]) == 0

@@ -152,8 +152,7 @@ def killed_writer():
         create_and_set()
         os.kill(os.getpid(), signal.SIGKILL)
     os.wait()
-    while error_of(os.mkdir, there()) == errno.EEXIST:  # The kernel releases the descriptor in the background.
-        expect(os.path.exists(there()), False)
+    expect(attributes(there()), SET)
 
 
 def killed_worker():

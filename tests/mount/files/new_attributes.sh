@@ -61,7 +61,7 @@ check "a lock publishes the file with its attributes" on locked
 check "a hard link publishes the file with its attributes" on linked
 check "a removed file keeps the attributes" on removed
 check "a watcher on another host gets no event for the attributes" on unannounced
-check "a killed writer leaves no file" on killed_writer
+check "a killed writer leaves its file with the attributes" on killed_writer
 ! needs resent_calls || check "attributes that are lost with a worker fail the close" on killed_worker "$(worker_of "$(mount_pid "$a")")"
 stop_mount "$a"
 

@@ -53,7 +53,7 @@ def own_stores(scene, age):
     if age == 'old':
         scene.plant('f')
     writer, fd = mapping(scene, O_RDWR | O_CREAT | O_TRUNC)
-    writer(ways.store, fd, NEW, 0)
+    writer(ways.store, fd, STORED, 0)
     writer.kill()
     scene.expect_committed('f', STORED)
 
