@@ -420,7 +420,7 @@ static void a_repeated_write_completes_a_rewrite(void **)
     world_pass(5 * INTERVAL_MS, true);
     assert_ended(world_announce(PARENT, (struct announcement){.releases = true}), ERR_OK);
     assert_false(written_must_wait(machine, the_file->written, &visit));
-    written_sync(machine, open_fd(STRANGER, READ), &visit.family, nullptr);
+    written_sync(machine, open_fd(STRANGER, READ), &visit.family, NULL);
     assert_int_equal(machine->versions->state, PENDING_WRITTEN);
     world_put(fd, PARENT, 4, "+rest");
     world_pass(INTERVAL_MS, true);

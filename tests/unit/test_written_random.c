@@ -66,7 +66,7 @@ static struct call *release(struct descriptor *descriptor)
 {
     kills.released = descriptor->owner;
     struct call *call = world_release(descriptor);
-    kills.released = nullptr;
+    kills.released = NULL;
     return call;
 }
 

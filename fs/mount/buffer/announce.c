@@ -56,7 +56,7 @@ void written_settle(struct written *written, struct written_file *file, const st
                     struct waiter *waiter)
 {
     struct pending_version *version, *next;
-    pending_fail_incomplete(written, pending_buffer(file));
+    pending_fail_incomplete(written, file);
     report_losses_in(file, &actor->family, waiter);
     DL_FOREACH_SAFE((WRITTEN_BUG(ATTR_FIRST) ? NULL : file->versions), version, next)
     {
@@ -131,8 +131,7 @@ void written_announce(struct written *written, const struct announcement *announ
 {
     struct pending_version *version;
     for (size_t i = 0; i < 2; i++)
-        if (announcement->named[i])
-            pending_fail_incomplete(written, pending_buffer(announcement->named[i]));
+        pending_fail_incomplete(written, announcement->named[i]);
     if (!announcement->unheard)
         report_losses(written, announcement, &actor->family, waiter);
     DL_FOREACH2(written->versions, version, all_next)

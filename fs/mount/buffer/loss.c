@@ -69,8 +69,9 @@ void pending_fail(struct written *written, struct pending_version *version, int 
     pending_fail_broken(written, file);
 }
 
-void pending_fail_incomplete(struct written *written, struct pending_version *buffer)
+void pending_fail_incomplete(struct written *written, const struct written_file *file)
 {
+    struct pending_version *buffer = file ? pending_buffer(file) : NULL;
     if (pending_is_incomplete(buffer))
         pending_fail(written, buffer, ERR_IO);
 }

@@ -75,8 +75,8 @@ void pending_replace_losses(struct written *written, const struct pending_versio
 void pending_discard(struct written *written, struct pending_version *version, int cause);
 /* Discards a version. Its writers lose their other versions too. */
 void pending_fail(struct written *written, struct pending_version *version, int code);
-/* Fails the buffer, which may be NULL, if it is incomplete. */
-void pending_fail_incomplete(struct written *written, struct pending_version *buffer);
+/* Fails the file's buffer if that is incomplete. The file may be NULL. */
+void pending_fail_incomplete(struct written *written, const struct written_file *file);
 /* Fails the file's versions that are not SENT and have a writer with an error. */
 void pending_fail_broken(struct written *written, const struct written_file *file);
 /* Gives a descriptor its error, unless it has one. */
