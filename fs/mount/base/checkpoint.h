@@ -23,6 +23,7 @@ enum checkpoint_section {
     SECTION_FSTAT = 4,
     SECTION_CONFLICTS = 5,
     SECTION_INTERRUPTED = 6,
+    SECTION_TWINS = 7,
     SECTION_END,
 };
 

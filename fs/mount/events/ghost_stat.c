@@ -18,20 +18,13 @@ static void stat_descriptor(int fd)
     statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_SIZE, &stat);
 }
 
-static void wake_ghost(struct ghosts *ghosts)
-{
-    pthread_cond_t *condition = ghosts_to_wake(ghosts);
-    if (condition)
-        pthread_cond_signal(condition);
-}
-
 void ghost_perform_stat(struct ghost_thread *thread)
 {
     struct ghosts *ghosts = thread->ghosts;
     const int fd = ghosts->stat_fd;
     ghosts->stat_fd = -1;
     thread->stat_began_ms = clock_ms();
-    wake_ghost(ghosts);
+    ghosts_wake(ghosts);
     mutex_unlock(&ghosts->lock);
     stat_descriptor(fd);
     mutex_lock(&ghosts->lock);
@@ -57,7 +50,7 @@ int ghosts_stat(struct ghosts *ghosts, int fd)
     const int code = ghosts->ended_threads == ghosts->count ? ERR_IO : has_young_stat(ghosts) ? ERR_BUSY : ERR_OK;
     if (code == ERR_OK) {
         ghosts->stat_fd = fd;
-        wake_ghost(ghosts);
+        ghosts_wake(ghosts);
     }
     mutex_unlock(&ghosts->lock);
     return code;

@@ -11,5 +11,8 @@ struct fuse_lowlevel_ops announce_route(const struct fuse_lowlevel_ops *operatio
 /* Lets the call wait for the writes that the next holder of a lock must see. The caller holds the lock of the files,
  * and commits_await follows. */
 void announce_release(struct written *written, struct call *call);
+/* Runs the call's `finish` once those writes and the stores of stores.h are committed, or have failed. Takes over the
+ * call, and the handle's lock and reference. */
+void announce_unlock(struct call *call, struct handle *handle);
 
 #endif
