@@ -39,3 +39,8 @@ bool database_is_lmdb_lock_table(struct bytes name)
 {
     return bytes_are(name, "lock.mdb") || has_suffix(name, "-lock");
 }
+
+bool database_is_berkeley_region(struct bytes name)
+{
+    return bytes_are(name, "__db.001");
+}

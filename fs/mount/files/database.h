@@ -2,7 +2,9 @@
  *
  *   SQLite   NAME, NAME-journal, NAME-wal, and the index NAME-shm
  *   LMDB     NAME and the lock table NAME-lock; in a directory of their own, data.mdb and lock.mdb
- *   libmdbx  NAME and NAME-lck; in a directory of their own, mdbx.dat and mdbx.lck */
+ *   libmdbx  NAME and NAME-lck; in a directory of their own, mdbx.dat and mdbx.lck
+ *
+ * An environment of Berkeley DB is a directory with any names. Its first shared region is __db.001. */
 #ifndef PACT_DATABASE_H
 #define PACT_DATABASE_H
 
@@ -16,5 +18,6 @@
 uint64_t database_hash(struct bytes name);
 bool database_is_sqlite_index(struct bytes name);
 bool database_is_lmdb_lock_table(struct bytes name);
+bool database_is_berkeley_region(struct bytes name);
 
 #endif
