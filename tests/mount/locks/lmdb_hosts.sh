@@ -1,45 +1,56 @@
 #!/bin/bash
-# A mount warns once of an LMDB database that another host uses too, and refuses nobody.
+# A host may write a database of LMDB only while no other host has it open. Readers work on several hosts.
+# This test runs without the mode of reloads, because it reloads a mount itself.
 # Label: delays
+# shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-# shellcheck source=tests/mount/support/separate_hosts.common
-. "$(dirname "$0")/../support/separate_hosts.common"
 needs shared_mappings || skip
 python3 -c 'import lmdb' 2>/dev/null || skip "python3-lmdb is not installed"
-cd "$WORK" || exit 1
-start_pactd
-boot_host a -o session_timeout=300s
-boot_host b -o session_timeout=300s
+# shellcheck source=tests/mount/locks/shared_index.common
+. "$(dirname "$0")/shared_index.common"
 # Each reader locks the byte that its pid names, so LMDB itself refuses a reader whose pid is in use on another host.
 on b sh -c 'echo 20000 >/proc/sys/kernel/ns_last_pid' || skip "the hosts cannot get different pids"
 
-# The arguments are the path, the role, and the seconds for which the database stays open.
+# The role `look` opens the database for writing, as the library does by default, but only reads.
 program=(python3 -uc 'import lmdb, sys, time
 path, role, seconds = sys.argv[1:]
-with lmdb.open(path, map_size=1 << 20, subdir=not path.endswith(".db"), readonly=role == "read") as database:
-    with database.begin(write=role == "fill") as transaction:
-        if role == "fill":
-            transaction.put(b"key", b"value")
-        value = transaction.get(b"key")
-    print(value.decode())
-    time.sleep(int(seconds))')
-reads() { [[ $(on "$1" sync "$1" && on "$1" "${program[@]}" "$1/$2" read 0) == value ]]; } # HOST DATABASE
-warnings() { grep -c "LMDB loses updates if two hosts write, .* /$2\$" "$1.log"; }        # HOST LOCK-TABLE
-is_unlocked() { on a sync a && ! on a grep -qs 'lock' a/.pact/locks a/store/.pact/locks; }
+try:
+    with lmdb.open(path, map_size=1 << 20, subdir=not path.endswith(".db"), readonly=role == "read",
+                   writemap=role == "add" and "mapped" in path) as database:
+        with database.begin(write=role == "add") as transaction:
+            count = int(transaction.get(b"count", b"0")) + (role == "add")
+            if role == "add":
+                transaction.put(b"count", b"%d" % count)
+        print(count)
+        time.sleep(int(seconds))
+except lmdb.Error as error:
+    print("busy" if "busy" in str(error) else error)')
 
-for names in store:store/lock.mdb single.db:single.db-lock; do
-    database=${names%:*} table=${names#*:}
-    on a "${program[@]}" "a/$database" fill 0 >/dev/null
-    eventually is_unlocked
-    check "$database: the hosts take turns" reads b "$database"
-    eventually is_unlocked
-    spawn a "${program[@]}" "a/$database" read 1000 >"$database.said"
-    eventually test -s "$database.said"
-    check "  and one host has two users" reads a "$database"
-    check "  without a warning" test "$(warnings a "$table") $(warnings b "$table")" = '0 0'
-    for time in first second; do check "a second host reads beside the first, the $time time" reads b "$database"; done
-    eventually grep -q "/$table" b.log
-    check "  and its log warns once" test "$(warnings b "$table")" = 1
-    kill "$PROGRAM_PID"
+for name in store single.db mapped; do
+    check "$name: a host writes" says 1 a $name add
+    check "  and then another" says 2 b $name add
+    hold a $name look
+    check "a second host reads beside a reader" says 2 b $name read
+    check "  also if it opens for writing" says 2 b $name look
+    check "  but cannot write" says busy b $name add
+    check "the reader's host can write" says 3 a $name add
+    check "  and the other reads again afterwards" says 3 b $name read
+    release
+    hold b $name add
+    check "a writer keeps another host's reader out" says busy a $name read
+    check "  and its writer" says busy a $name add
+    check "  but not a writer of its own host" says 5 b $name add
+    check "  nor the user of another database" says 1 a "other-$name" add
+    check "the writer's mount is reloaded" reload b
+    check "  and still keeps the other host out" says busy a $name read
+    release
+    check "the kill of the writer lets the other host in" says 6 a $name add
 done
+check "the log names the lock table" grep -q 'gets EBUSY, because another host uses its database.*/team/store/lock.mdb$' a.log
+
+on a mkdir a/team/linked
+on a ln a/team/store/{data,lock}.mdb a/team/linked
+hold a store add
+check "hard links do not hide a writer" says busy b linked add
+release
 finish

@@ -5,6 +5,7 @@ third afterwards. The script prints a line after each part, and reads a line bef
 """
 import ctypes
 import fcntl
+import mmap
 import multiprocessing
 import os
 import pathlib
@@ -48,6 +49,20 @@ def half_rewrite(here, there):
     os.write(fd, b'second')
     os.close(fd)
     assert fresh(there / 'f') == b'first second'
+
+
+def mapped_page(here, there):
+    fd = opened(here / 'f', b'...', os.O_RDWR)
+    view = mmap.mmap(fd, 0)
+    view[0:1] = b'a'
+    yield
+    other = os.open(there / 'f', os.O_WRONLY)
+    os.pwrite(other, b'b', 1)
+    os.close(other)
+    yield
+    sync(here)
+    view.flush()
+    assert fresh(there / 'f') == view[:] == b'ab.'
 
 
 def new_file(here, there):
@@ -259,7 +274,7 @@ def advance(children):
 def main():
     # A change of names can commit buffers. So the cases with buffers begin last, and end first.
     cases = (listing, owned_entry, waiters, granted_meanwhile, watcher, readers, follower, transaction, control_file, removed_file,
-             tmpfile, new_file, bare_truncation, half_rewrite, change_in_place)
+             tmpfile, mapped_page, new_file, bare_truncation, half_rewrite, change_in_place)
     children = [start(case) for case in cases if case.__name__ not in sys.argv[3:]]
     sync(sys.argv[2])
     for _ in range(2):

@@ -19,7 +19,7 @@ check_reloads() { # FIRST SECOND: the directories of the programs
     install_program "$1/pactfs"
     mount_installed "$A" "$SERVERS" -o "$PATIENT,commit=1h"
     session=$(grep '^session' "$A/.pact/session")
-    begin_cases
+    begin_cases mapped_page # The last release passes no twins on.
     PACT_BIN=$2 install_script 'ulimit -n 100'
     check "the first program takes over again if the second cannot start" refuses "$A" 1 'has taken over again'
     PACT_BIN=$2 begin_reload "$A" start
