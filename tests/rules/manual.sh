@@ -55,7 +55,7 @@ while read -r option; do
     "$build/pactfs" --help | grep -qw -- "$option" || fault "pactfs --help does not tell -o $option"
 done < <(grep -oP '\x60-o \K[a-z_]+' docs/reference/pactfs.md)
 # The errors that calls on a mount return. The others of the table stay between programs, or become one of these.
-internal='EBUSY|EPROTO|EXDEV' of_the_kernel='ENODEV|ERANGE'
+internal='EPROTO|EXDEV' of_the_kernel='ENODEV|ERANGE'
 difference=$(diff <(grep -oE ', E[A-Z]+,' proto/base/errors.h | tr -d ' ,' | grep -vxE "$internal" | sort -u) \
     <(grep -oP '\x60\KE[A-Z]{2,}(?=\x60)' docs/reference/errors.md | grep -vxE "$of_the_kernel" | sort -u)) ||
     fault "errors.md (>) and proto/base/errors.h (<) differ in their errors: $difference"
