@@ -167,9 +167,3 @@ void twin_note_write(struct twin *twin)
     if (twin)
         twin->is_behind = true;
 }
-
-void twin_note_commit(struct twin *twin, bool begins)
-{
-    if (twin)
-        twin->is_committing = begins;
-}

@@ -16,7 +16,6 @@ struct twin {
     struct data *pages; /* The twin has a reference. Pages beyond its end have zeros. */
     bool is_known;      /* If `pages` is not known, each written page is taken whole. */
     bool is_behind;     /* The kernel's pages may lack a write(2), or have bytes that were lost. */
-    bool is_committing; /* The file's buffer is being committed, and the tree does not show that yet. */
     struct twin *prev, *next;
 };
 
@@ -34,8 +33,6 @@ int twin_write(struct twin *twin, struct written *written, struct descriptor *de
                uint64_t offset, struct bytes pages);
 /* Notes a write that does not come from the pages. */
 void twin_note_write(struct twin *twin);
-/* Notes that a commit of the file's buffer begins or has ended. */
-void twin_note_commit(struct twin *twin, bool begins);
 /* Notes that writes to the file are lost. */
 void twin_forget(struct twin *twin);
 /* Takes the twin from its file and out of the list, and frees it. */

@@ -352,6 +352,11 @@ def stranger_does_not_wait():
 # --- cases that need a certain mount ---
 
 
+def await_request(process):
+    wait_until('the call waits for the replica', lambda: b'request_wait_answer' in calls.get(f'/proc/{process.pid}/wchan') and
+               b'in_flight 0\n' not in calls.get(f'{MOUNT}/.pact/session'))
+
+
 def reload():
     neighbours(lambda *_: subprocess.run([os.environ['PACT_BIN'] + '/pactfs', '--reload', MOUNT], check=True))
 
@@ -379,6 +384,23 @@ def closed_mount_point():
     scene.expect_there(b'new.')
 
 
+def mapped_during_commit():
+    """With commit=0, the truncation is a commit, which the stopped replica holds up."""
+    scene, pactd = Scene(), int(os.environ['PACTD'])
+    process, fd = scene.mapper()
+    committer = Process(process)
+    committer(os.fsync, fd)
+    os.kill(pactd, signal.SIGSTOP)
+    try:
+        committer.begin(os.ftruncate, fd, PAGE)
+        await_request(committer)
+        process(load, 0, 1)
+    finally:
+        os.kill(pactd, signal.SIGCONT)
+    committer.result()
+    expect('the cached pages', process(count_cached_pages), 1)
+
+
 def held_pages():
     """The kernel writes no page while a truncation is unanswered. With commit=0, that answer needs the replica."""
     scene, pactd = Scene(), int(os.environ['PACTD'])
@@ -389,8 +411,7 @@ def held_pages():
     os.kill(pactd, signal.SIGSTOP)
     try:
         truncator.begin(os.ftruncate, fd, 2 * PAGE)
-        wait_until('the truncation waits', lambda: b'request_wait_answer' in calls.get(f'/proc/{truncator.pid}/wchan') and
-                   b'in_flight 0\n' not in calls.get(f'{MOUNT}/.pact/session'))
+        await_request(truncator)
         process(store, 0, b'new')
         process.begin(calls.unlock, lock, 'flock')
         wait_until('the mount gives up', lambda: b'has not written a mapped file back' in calls.get(f'{MOUNT}.log'))

@@ -29,6 +29,7 @@ stop_mount "$a"
 
 start_mount "$a" -o "$PATIENT,commit=0"
 PACTD=${REPLICA_PIDS[1]} check "an unlock fails if the kernel holds the pages back, and frees the lock" play "$a" "$b" held_pages
+PACTD=${REPLICA_PIDS[1]} check "a page that is filled during the mount's own commit stays" play "$a" "$b" mapped_during_commit
 stop_mount "$a"
 
 { ctl mkdir /team && ctl grant --key-out "$WORK/team.key" team /team rw; } >/dev/null || fail "there is no key"
