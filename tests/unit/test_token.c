@@ -46,6 +46,25 @@ static void tokens_are_taken_out_of_the_name(void **unused)
     assert_string_equal(to.name, "pool");
 }
 
+static void a_numbered_name_does_not_last_by_a_typo(void **unused)
+{
+    (void)unused;
+    static const char *const typos[] = {"{seq}{Owner=12}-me", "{seq}{onwer=12}",  "{ephemral}{seq}",
+                                        "{seq}{owner =12}",   "{x}{seq}{pid=12}", "{seq}{Owner=12-me",
+                                        "{seq}{TTL=3s}"};
+    for (size_t i = 0; i < sizeof typos / sizeof *typos; i++)
+        assert_refused(typos[i], ERR_INVALID);
+    assert_string_equal(parse("{Owner=12}me").name, "{Owner=12}me");
+    assert_string_equal(parse("{seq}{owner=12}{job=a}").name, "{job=a}");
+    assert_string_equal(parse("{seq}-{9e1130d1}{=}").name, "-{9e1130d1}{=}");
+
+    struct tokens tokens = parse("{Owner=12}me").tokens, policy = {.lifetime.sequential = true};
+    assert_int_equal(token_combine(&tokens, 12, policy, KIND_DIRECTORY), ERR_INVALID);
+    tokens = parse("{Owner=12}me").tokens;
+    policy.lifetime.ephemeral = true;
+    assert_int_equal(token_combine(&tokens, 12, policy, KIND_DIRECTORY), ERR_OK);
+}
+
 static void tokens_combine(void **unused)
 {
     (void)unused;
@@ -233,6 +252,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tokens_are_taken_out_of_the_name),
         cmocka_unit_test(tokens_combine),
+        cmocka_unit_test(a_numbered_name_does_not_last_by_a_typo),
         cmocka_unit_test(owners_are_numbers),
         cmocka_unit_test(names_go_before_policies),
         cmocka_unit_test(a_number_by_policy_must_fit),

@@ -13,6 +13,7 @@ struct tokens {
     struct lifetime lifetime; /* an owned node is ephemeral */
     bool owner;               /* {owner=PID}, and in a policy {owner}: it goes when a process dies */
     int32_t owner_number;     /* PID, as the caller numbers processes; 0: the process that makes it */
+    bool is_mistyped;         /* the name has a part that looks like a token, but is none */
 };
 
 struct token_name {
@@ -24,7 +25,8 @@ struct token_name {
 };
 
 /* Reads a name. ERR_OK; ERR_INVALID for a malformed, doubled or conflicting token or a name of which nothing but "."
- * or ".." or nothing at all remains; ERR_NAME_TOO_LONG if the final name would exceed 255 bytes. */
+ * or ".." or nothing at all remains; ERR_NAME_TOO_LONG if the final name would exceed 255 bytes. A mistyped token
+ * is ERR_INVALID too if the name is numbered and would last, here and in token_combine. */
 int token_parse(const char *name, struct token_name *to);
 
 /* Returns whether a name has a token, even a malformed one. */
