@@ -29,10 +29,11 @@ enum job_signals {
 struct job {
     struct guard guard; /* The caller sets the command. */
     enum job_signals signals;
-    enum keeping keeping; /* The preferred way to keep the place. */
-    bool outlasts_doubt;  /* A session in doubt ends the job, but the place is kept if the session survives. */
-    const char *token;    /* The variable TOKEN, or NULL. */
-    int status;           /* The exit code of the job, or EXIT_FAILED if the place was lost. */
+    enum keeping keeping;       /* The preferred way to keep the place. */
+    bool outlasts_doubt;        /* A session in doubt ends the job, but the place is kept if the session survives. */
+    const char *fencing_number; /* The variable PACTFS_LOCK_ZXID, or NULL. */
+    const char *token;          /* The variable TOKEN, or NULL. */
+    int status;                 /* The exit code of the job, or EXIT_FAILED if the place was lost. */
 };
 
 /* Runs the job under a guard. Returns whether the place is still this process's own, and prints the cause of a loss.
