@@ -38,6 +38,8 @@ struct moment {
     int64_t ns; /* since 1970 */
 };
 
+/* QUERY_LOCKS with a `depth` also lists the numbered entries down to that level (replica/state/entry_order.h). With
+ * `at`, it lists only the entries below that znode. Replicas up to release 1.8.0 ignore both fields. */
 struct query {
     enum query_kind kind;
     struct where at; /* for NODES, ACCESS and PAST; it is resolved in the current tree */

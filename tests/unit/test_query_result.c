@@ -12,6 +12,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/apply/apply.h"
+#include "replica/state/entry_order.h"
 #include "replica/state/principal.h"
 #include "replica/state/view.h"
 #include "replica/view/query_result.h"
@@ -278,6 +279,52 @@ static void a_result_stays_within_the_grants(void **unused)
     assert_true(query_next_item(&left, &item) && query_next_item(&left, &item));
     assert_string_equal(item.node.name.at, "f");
     assert_int_equal(left.len, 0);
+    story_free(story);
+}
+
+static size_t count_entries(struct bytes records)
+{
+    size_t count = 0;
+    for (struct query_item item; query_next_item(&records, &item);)
+        count += item.kind == ITEM_LOCK && item.lock.info.space == LOCK_ENTRY;
+    return count;
+}
+
+/* The entries of one session come in steps, so those that end during the answer are not told any more. */
+static void entries_are_listed_in_steps_and_within_the_grants(void **unused)
+{
+    (void)unused;
+    enum { MANY = 1000 };
+    const struct lifetime entry = {.ephemeral = true, .sequential = true};
+    const struct query all = {.kind = QUERY_LOCKS, .depth = UINT32_MAX};
+    struct story *story = story_new();
+    story_version(story, STATE_VERSION);
+    const uint64_t session = story_session(story, 1);
+    story_make(story, "team", KIND_DIRECTORY);
+    story_make(story, "other", KIND_DIRECTORY);
+    story_make_as(story, "team/-a", KIND_FILE, entry);
+    story_make_as(story, "team/-lasting", KIND_FILE, (struct lifetime){.sequential = true});
+    story_make_as(story, "team/since-1700000000", KIND_FILE, (struct lifetime){.ephemeral = true});
+    for (int i = 0; i < MANY; i++)
+        story_make_as(story, "other/-b", KIND_FILE, entry);
+    const uint64_t reader = grant_reader(story, "team", true);
+    assert_int_equal(count_entries(answer(story->state, all, 4096)), MANY + 1);
+    assert_int_equal(count_entries(answer(story->state, (struct query){.kind = QUERY_LOCKS}, 100)), 0);
+    assert_int_equal(count_entries(answer_to(reader, story->state, all, 100)), 1);
+    const struct query of_team = {.kind = QUERY_LOCKS, .at = story_at("team"), .depth = 1};
+    assert_int_equal(count_entries(answer(story->state, of_team, 100)), 1);
+
+    int code;
+    size_t len = 0, part;
+    bool last = false;
+    struct query_cursor *cursor = query_begin(story->state, PRINCIPAL_MOUNT, &all, &code);
+    for (; !last; len += part) {
+        if (len == 1000)
+            story_close(story, session);
+        assert_int_equal(query_read(cursor, room + len, 100, &part, &last), ERR_OK);
+    }
+    query_end(cursor);
+    assert_in_range(count_entries((struct bytes){room, len}), 1, 20);
     story_free(story);
 }
 
@@ -576,6 +623,7 @@ int main(void)
         cmocka_unit_test(what_is_not_there_is_refused),
         cmocka_unit_test(sessions_locks_and_digest_are_told),
         cmocka_unit_test(a_result_stays_within_the_grants),
+        cmocka_unit_test(entries_are_listed_in_steps_and_within_the_grants),
         cmocka_unit_test(the_past_stays_within_the_grants),
         cmocka_unit_test(the_modes_restrict_a_users_result),
         cmocka_unit_test(what_was_told_is_a_view),

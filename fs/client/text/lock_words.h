@@ -6,9 +6,9 @@
 #include "replica/state/state.h"
 
 struct lock_words {
-    const char *kind;  /* flock, posix */
+    const char *kind;  /* flock, posix, entry */
     const char *mode;  /* shared, exclusive */
-    const char *state; /* holds, waits */
+    const char *state; /* holds, waits; of an entry: first, later */
     char host[ESCAPED * LIMIT_HOST_BYTES + 1], command[ESCAPED * LIMIT_COMMAND_BYTES + 1];
     char since[48]; /* UTC, in milliseconds: 2026-01-31T23:59:59.999Z */
     char range[48]; /* first and last byte: 0-end, 5-9 */
@@ -16,5 +16,19 @@ struct lock_words {
 
 /* `host`: of its session. */
 void lock_describe(const struct lock_info *info, const char *host, struct lock_words *words);
+
+/* A list of numbered entries. It begins as {}, and the caller frees `rows`. */
+struct entry_rows {
+    struct entry_row {
+        struct lock_info info;
+        const char *path; /* borrowed */
+        char host[LIMIT_HOST_BYTES + 1];
+    } * rows;
+    size_t count, room;
+};
+
+void entry_rows_add(struct entry_rows *list, const struct lock_info *info, const char *path, const char *host);
+/* Sorts the entries of each directory by their age, and marks all but the oldest as waiting. */
+void entry_rows_sort(struct entry_rows *list);
 
 #endif

@@ -9,4 +9,10 @@
  * reference to *text; or NO_NODE. */
 int locks_text(struct mount *mount, uint64_t directory, struct data **text);
 
+/* The text also has the directory's numbered entries. A view knows the host of another session only if that session has
+ * a lock, so the text has "-" for the other hosts. The first function returns whether that would happen. The second
+ * takes the entries from the records of a QUERY_LOCKS about the directory, if those have any. */
+bool locks_lack_hosts(struct mount *mount, uint64_t directory);
+int locks_text_with_hosts(struct mount *mount, uint64_t directory, struct bytes answer, struct data **text);
+
 #endif
