@@ -19,7 +19,7 @@ enum scan_change { SCAN_SAME, SCAN_TOUCHED, SCAN_CHANGED }; /* SCAN_TOUCHED: no 
 
 struct scan_state {
     struct stat status;
-    uint64_t zxid;            /* The last commit of a file's content or a directory's names. 0 outside a mount. */
+    uint64_t zxid;            /* The last commit of a znode's data or a directory's names. 0 outside a mount. */
     uint64_t version;         /* The number of commits of the content, if the content was read. */
     struct file_data content; /* `at` is NULL unless the content was read. */
 };

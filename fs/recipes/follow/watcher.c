@@ -50,7 +50,7 @@ void watcher_begin_look(struct watcher *watcher)
 void watcher_add(struct watcher *watcher, const char *directory, const char *name)
 {
     const uint32_t events =
-        IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_CLOSE_WRITE | IN_DELETE_SELF | IN_MOVE_SELF;
+        IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY | IN_CLOSE_WRITE | IN_DELETE_SELF | IN_MOVE_SELF | IN_ATTRIB;
     struct directory_watch *watch;
     if (watcher->inotify <= 0)
         watcher->inotify = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
@@ -117,6 +117,9 @@ static void handle_inotify_event(struct watcher *watcher, const struct inotify_e
         return;
     const bool concerns_path = event->len == 0 || name_set_has(&watch->names, event->name);
     if (!concerns_path && !watch->wants_all)
+        return;
+    /* IN_ATTRIB is the only event for new data of a subdirectory. */
+    if ((event->mask & IN_ATTRIB) && (!(event->mask & IN_ISDIR) || event->len == 0 || watcher->on_entry != NULL))
         return;
     writers_note(&watcher->writers, event, watcher->drained_ms, now_ms);
     if (concerns_path || watcher->on_entry == NULL) {
