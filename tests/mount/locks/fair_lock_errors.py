@@ -7,8 +7,9 @@ import resource
 import signal
 import sys
 import threading
+import time
 
-from fair_lock import fair_lock
+from fair_lock import LockLost, fair_lock
 
 case, directory = sys.argv[1:]
 os.makedirs(directory, exist_ok=True)
@@ -111,6 +112,47 @@ def work():
             raise LookupError
     except LookupError:
         assert not entries()
+
+
+def time_limit():
+    with fair_lock(directory, timeout=0) as first:
+        [entry] = entries()
+        assert first.fencing_number == int(os.getxattr(f'{directory}/{entry}', 'user.pact.czxid'))
+        assert os.path.samestat(os.fstat(first), os.stat(f'{directory}/{entry}/.pact/turn'))
+        for seconds in 0, 0.3:
+            began = time.monotonic()
+            try:
+                with fair_lock(directory, timeout=seconds):
+                    raise AssertionError('two holders')
+            except TimeoutError:
+                assert time.monotonic() - began >= seconds and entries() == [entry]
+
+        def wait():
+            with fair_lock(directory, timeout=50) as second:
+                numbers.append(second.fencing_number)
+
+        numbers = []
+        threading.Thread(target=wait).start()
+        while len(os.listdir(directory)) < 2:
+            time.sleep(0.01)
+    assert not entries() and numbers[0] > first.fencing_number
+
+
+def sigterm():
+    """The mount sends SIGTERM to a holder whose session is lost."""
+    child = os.fork()
+    if child == 0:
+        with fair_lock(directory):
+            signal.raise_signal(signal.SIGTERM)
+        os._exit(0)
+    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == -signal.SIGTERM
+    try:
+        with fair_lock(directory):
+            os.rmdir(f'{directory}/{max(entries())}')
+            signal.raise_signal(signal.SIGTERM)
+            os._exit(1)
+    except LockLost:
+        assert signal.getsignal(signal.SIGTERM) == signal.SIG_DFL
 
 
 def no_directory():

@@ -10,6 +10,8 @@ start_mount "$WORK/a" -o session_timeout=300s,op_timeout=60s
 check "an exception of the work reaches the caller" meets work
 check "so does the error of a wrong path" meets no_directory
 check "a waiter that gives up leaves the holder's entry" meets alarm
+check "a timeout leaves no entry, and fencing numbers grow" meets time_limit
+check "SIGTERM raises LockLost only if the lock is lost" meets sigterm
 check "Ctrl-C leaves no entry, whenever it comes" meets interrupts
 check "nor does a lack of descriptors" meets descriptors
 
