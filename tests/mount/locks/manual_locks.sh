@@ -13,7 +13,7 @@ cd "$WORK" || exit 1
 shopt -s nullglob
 
 cp "$root"/examples/basic/{fair-lock,fair_lock.py} .
-example locks.md '$ fair()' | sed -n 's,/mnt/pact/locks/backup echo .*,"$@",; s/^\$ //p' >two-lines
+"$root/tests/mount/locks/fair_script" >three-lines
 {
     echo 'import subprocess, sys'
     example locks.md 'import fair_lock' | sed "s,'/mnt/pact/locks/backup',sys.argv[1],; s/print(.*/subprocess.run(sys.argv[2:], check=True)/"
@@ -24,7 +24,7 @@ declare -A locks=(
     [flock]=$(shown locks.md flock 2)
     [daemon]=$(shown legacy-programs.md 'flock -n -F' 4 | sed 's/ -n//')
     [recipe]=$(shown locks.md pactfs-queue-lock 2)
-    [lines]="sh $WORK/two-lines /mnt/pact/locks/backup"
+    [lines]="sh $WORK/three-lines /mnt/pact/locks/backup"
     [shell]="sh $WORK/fair-lock /mnt/pact/locks/backup"
     [python]="/usr/bin/python3 -B $WORK/with_lock.py /mnt/pact/locks/backup"
     [lock]=$(shown locks.md 'pactctl lock' 3 | sed 's,/,-t 4s /lock/,')

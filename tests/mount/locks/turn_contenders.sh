@@ -47,7 +47,7 @@ cat >beside_kazoo <<END
 lock=\$1 me=\$(cat /proc/sys/kernel/random/uuid) && shift
 mkdir "\$lock/$name" && flock "\$lock/\$me"*/.pact/turn "\$@"
 END
-example locks.md '$ fair()' | sed -n 's,/mnt/pact/locks/backup echo .*,"$@",; s/^\$ //p' >manual
+"$here/fair_script" >manual
 # In Java and Go, the job takes the place of the line that prints.
 sed 's/System.out.println(.*/status = new ProcessBuilder(java.util.List.of(args).subList(1, args.length)).inheritIO().start().waitFor();/
     s/^public class .*/& static int status;/; s/^        }$/& System.exit(status);/' "$examples/FairLock.java" >FairLock.java

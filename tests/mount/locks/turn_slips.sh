@@ -1,5 +1,5 @@
 #!/bin/bash
-# The fair lock of README.md and docs/locks.md, typed into interactive shells on a terminal. No slip may leave an entry, because the
+# The fair lock of README.md and docs/locks.md, called from interactive shells on a terminal. No slip may leave an entry, because the
 # entry would block all hosts while the shell lives.
 # This test runs without reloads, because it stops its replica.
 # Label: default
@@ -7,8 +7,8 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/locks/actors.common
 . "$(dirname "$0")/actors.common"
-text=$(example locks.md '$ fair()' | sed -n '1s/^\$ //p')
-check "the README has the same text" grep -qxF "\$ $text" "$(dirname "$0")/../../../README.md"
+script=$("$(dirname "$0")/fair_script") || fail "the README and the manual have different scripts"
+text="fair() { sh -c '${script//$'\n'/; }' fair \"\$@\"; }"
 cd "$WORK" || exit 1
 
 start_pactd
