@@ -17,7 +17,7 @@ struct lock_words {
 /* `host`: of its session. */
 void lock_describe(const struct lock_info *info, const char *host, struct lock_words *words);
 
-/* A list of numbered entries. It begins as {}, and the caller frees `rows`. */
+/* A list of numbered entries. It begins as {0}, and the caller frees `rows`. */
 struct entry_rows {
     struct entry_row {
         struct lock_info info;
