@@ -1,4 +1,4 @@
-/* turn.h - the lock on ENTRY/.pact/turn, which is granted when no name is ahead of the entry (locks/line.h).
+/* turn.h - the lock on ENTRY/.pact/turn, which is granted when no name is ahead of the entry (proto/base/sequence.h).
  *
  * The replicas know nothing of this lock, because the entry itself keeps others out. The first call hands the entry
  * over to the descriptor (processes/owner_keep.h). A grant changes no state, so a call that is interrupted, reloaded or

@@ -24,6 +24,7 @@ spawn b pactfs-shared-lock "$WORK/b/lock" read sh -c 'echo $PACTFS_LOCK_ZXID >nu
 check "pactctl locks has the queue" eventually in_tool 'exclusive first a 0 shared later b 0'
 check "  also as JSON" test "$(ctl -j locks | jq -r '"\(.kind) \(.waits) \(.host)"' | xargs)" = 'entry false a entry true b'
 check "a third host's .pact/locks has the queue" in_file 2-4 'entry exclusive first entry shared later'
+check "  with the hosts" in_file 5 'a b'
 check "the status page has the first entry" on_page '/lock/0000000000-.* first exclusive a '
 check "  and not the later one" not on_page '/lock/0000000001'
 kill -KILL -- "-$holder"
