@@ -2,6 +2,6 @@ apiVersion: v2
 name: pactfs
 description: A coordination service with ZooKeeper's protocol, and a filesystem for each team's pods
 type: application
-version: 1.8.0
-appVersion: 1.8.0
+version: 2.0.0
+appVersion: 2.0.0
 kubeVersion: ">=1.27.0-0"
