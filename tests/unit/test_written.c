@@ -210,8 +210,7 @@ static void a_kill_commits_a_truncation_that_has_replaced_writes(void **)
 
 static void a_kill_takes_a_truncation_back_to_the_last_change_in_place(void **)
 {
-    struct descriptor *first = open_fd(PARENT, WRITE);
-    world_put(first, PARENT, 0, "new");
+    world_put(open_fd(STRANGER, WRITE), STRANGER, 0, "new");
     struct descriptor *second = open_emptied(PARENT);
     world_close_by(second, PARENT, true);
     world_answer(ERR_OK);

@@ -52,7 +52,7 @@ static void a_reader_goes_on_waiting(void **unused)
 {
     (void)unused;
     struct visit visit = {.kind = VISIT_LOOKS, .may_wait = true, .family = {.count = 1, .pids = {STRANGER}}};
-    world_empty(world_open_at(world.fds, world.files, PARENT, WRITE), PARENT);
+    world_empty(write_half(0), PARENT);
     written_queue(machine, world.files->written, &visit);
     assert_null(written_next_visit(machine, false));
     pause_for_long(1);

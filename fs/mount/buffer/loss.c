@@ -13,12 +13,12 @@ static void publish_loss(const struct written *written, struct written_loss loss
         written->hooks.lost(written->hooks.arg, &loss);
 }
 
-/* A call that waits for a killed writer's version has lost nothing of its own. */
+/* A kill loses no bytes. What its truncation has spared of other hosts' commits stays in the file. */
 void pending_discard(struct written *written, struct pending_version *version, int cause)
 {
+    const uint64_t bytes = cause == LOSS_BY_KILL ? 0 : version->stage.bytes;
     if (pending_has_changes(version) && version->file->committed.state != FILE_REMOVED)
-        publish_loss(written,
-                     (struct written_loss){version->file->owner, version->author, version->stage.bytes, cause});
+        publish_loss(written, (struct written_loss){version->file->owner, version->author, bytes, cause});
     for (struct pending_version *earlier = version->file->versions; earlier != version; earlier = earlier->next)
         earlier->precedes_loss |= version->writer_count > 0;
     for (size_t i = 0; i < version->writer_count; i++)

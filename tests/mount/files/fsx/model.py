@@ -228,10 +228,10 @@ class World:
 
     # --- writers ---
 
-    def buffer_for(self, process, file, empties, by_open):
-        """Rule 1. Changes in place may be committed before a truncation, except before their writer's own ftruncate(2)."""
+    def buffer_for(self, process, file, empties):
+        """Rule 1. Others' changes in place, which a kill of the rewriter must not undo, may be committed first (rule 8)."""
         self.commit_some([each for each in self.on_host(process, file)
-                          if empties and not each.empties() and (by_open or process not in each.writers)])
+                          if empties and not each.empties() and process not in each.writers])
         if not self.on_host(process, file):
             self.buffers.append(Buffer(file, frozenset({process})))
         buffer, = self.on_host(process, file)
@@ -239,7 +239,7 @@ class World:
         return buffer
 
     def edit(self, process, file, edit, by_open=False):
-        buffer = self.buffer_for(process, file, edit == EMPTY, by_open)
+        buffer = self.buffer_for(process, file, edit == EMPTY)
         buffer.by_open |= by_open
         buffer.is_written = not by_open
         if edit == EMPTY:
