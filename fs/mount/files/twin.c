@@ -43,7 +43,7 @@ static void edit_pages(struct twin *twin, struct edit edit)
 static void copy_to_twin(struct twin *twin, uint64_t offset, size_t len, const struct data *data)
 {
     uint8_t *before = read_padded(twin->pages, offset, len), *after = read_padded(data, offset, len);
-    if (memcmp(before, after, len))
+    if (memcmp(before, after, len) != 0)
         edit_pages(twin, (struct edit){EDIT_PUT, offset, {after, len}});
     free(before);
     free(after);
