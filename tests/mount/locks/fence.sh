@@ -147,8 +147,8 @@ start_pactd
 new_host b # The test itself is the host of $a, because the test follows its processes by their numbers.
 mount_on b
 mkdir "$a"
-setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=3s || fail "the mount does not start"
-daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $a -o session_timeout=3s")
+setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=3s,lost=none || fail "the mount does not start"
+daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $a -o session_timeout=3s,lost=none")
 trap 'end_knockers; kill -CONT "$(worker_of "$daemon")"; kill -9 "$daemon"; umount -l "$a"; cleanup' EXIT
 
 echo "# expired"
@@ -197,9 +197,9 @@ kill -9 "$daemon"
 eventually has_exited "$daemon"
 one_ends
 began=$EPOCHREALTIME
-setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=300s || fail "the mount does not start again"
+setsid "$PACT_BIN/pactfs" "$SERVERS" "$a" -o session_timeout=300s,lost=none || fail "the mount does not start again"
 ended=$EPOCHREALTIME
-daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $a -o session_timeout=300s")
+daemon=$(pgrep -f -x "$PACT_BIN/pactfs $SERVERS $a -o session_timeout=300s,lost=none")
 check "when it answers, all is free" test ! -e "$a/owned" -a ! -e "$a/served" -a ! -e "$a/made" -a ! -e "$a/parents"
 echo "# it answered after $(((${ended/./} - ${began/./}) / 1000)) ms"
 sync "$b"
@@ -220,7 +220,7 @@ end_knockers
 echo "# unmounted"
 eventually umount "$a" || fail "cannot unmount"
 eventually has_exited "$daemon"
-start_mount "$a" # With lost=SIGTERM, no holder would live to see the next mount.
+start_mount "$a" -o lost=none # With a signal, no holder would live to see the next mount.
 daemon=$(mount_pid "$a")
 start_holders
 kill -9 "$(<"$WORK/knocks/heir.pid")" "${KNOCKERS[standby]}" # they have a file open
@@ -228,7 +228,7 @@ signal_knockers -STOP # who knocks keeps it busy
 eventually umount "$a" || fail "cannot unmount"
 check "a clean unmount frees at once" eventually eval '[[ ! -e $b/owned && ! -e $b/made ]]'
 eventually has_exited "$daemon"
-start_mount "$a"
+start_mount "$a" -o lost=none
 signal_knockers -CONT
 check "the next mount fences an owner" eventually says owner ESTALE
 check "but not who has only made an ephemeral" eventually says service OK

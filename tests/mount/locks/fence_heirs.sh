@@ -41,7 +41,7 @@ lose_without_worker() {
 works() { eventually mkdir "$a/$1" && eventually test ! -e "$a/$1"; }
 
 start_pactd
-start_mount "$a" -o session_timeout=3s
+start_mount "$a" -o session_timeout=3s,lost=none
 start_heir
 start_bystander
 lose_without_worker

@@ -41,7 +41,7 @@ dies_after() {
 # mount. FATE is one of the three functions above.
 lose_while_restoring() {
     local name holders=() session tracer
-    start_mount "$a" -o session_timeout=5s
+    start_mount "$a" -o session_timeout=5s,lost=none
     for name in "$1"-{1..3}; do
         : >"$WORK/$name"
         (cd "$a" && exec setsid bash -c "$2 && exec \"\$0\" knock mkdir \"\$1.work\"" "$PACT_TESTS/owners" "$name") >>"$WORK/$name" &

@@ -8,9 +8,9 @@
 . "$(dirname "$0")/../support/separate_hosts.common"
 
 start_pactd
-start_mount "$WORK/a" -o session_timeout=4s,commit=1h
+start_mount "$WORK/a" -o session_timeout=4s,commit=1h,lost=none
 new_host b
-mount_on b -o session_timeout=300s
+mount_on b -o session_timeout=300s,lost=none
 play() { python3 -B "$(dirname "$0")/fence_writers.py" "$1" "$WORK/a" "$WORK/b" "${@:2}"; }
 
 for writer in lives ends; do check "an orphan's buffer is refused if its writer $writer" play orphan $writer; done

@@ -85,7 +85,7 @@ let_go waiter
 
 echo "# a host falls silent"
 stop_mount "$m1"
-mount_on m1 -o session_timeout=2s
+mount_on m1 -o session_timeout=2s,lost=none
 on m1 tee "$m1/data" <<<old >/dev/null
 mkfifo "$WORK/commands"
 # The holder forks nothing: a child would hang closing its copies while the mount stands.
