@@ -16,6 +16,7 @@ struct twin {
     struct data *pages; /* The twin has a reference. Pages beyond its end have zeros. */
     bool is_known;      /* If `pages` is not known, each written page is taken whole. */
     bool is_behind;     /* The kernel's pages may lack a write(2), or have bytes that were lost. */
+    bool is_private;    /* The pages have this host's own copy of a database's index, so fills come from `pages`. */
     struct twin *prev, *next;
 };
 

@@ -48,6 +48,29 @@ for name in store single.db mapped; do
 done
 check "the log names the lock table" grep -q 'gets EBUSY, because another host uses its database.*/team/store/lock.mdb$' a.log
 
+# LMDB's mutex has addresses of its holder. A close or an fsync of the lock table commits it.
+in_transaction=(python3 -uc 'import lmdb, signal, sys
+with lmdb.open(sys.argv[1], map_size=1 << 20) as database:
+    for step in "opened", "began":
+        transaction = step == "began" and database.begin(write=True)
+        print(step)
+        open(sys.argv[2]).read()
+    transaction.abort()
+    signal.alarm(20)
+    database.begin(write=True).abort()')
+declare -A writers=()
+for host in a b; do
+    mkfifo "$host.next"
+    on $host "${in_transaction[@]}" "$host/team/store" "$host.next" >"$host.steps" &
+    writers[$host]=$!
+    eventually grep -q opened "$host.steps"
+done
+for host in a b; do : >"$host.next" && eventually grep -q began "$host.steps"; done
+for host in a b; do on $host sync "$host/team/store/lock.mdb" && on a sync a && on b sync b; done
+for host in a b; do : >"$host.next"; done
+for host in a b; do check "$host can begin again after a transaction beside one on another host" wait "${writers[$host]}"; done
+check "the next writer finds the last commit" says 7 a store add
+
 on a mkdir a/team/linked
 on a ln a/team/store/{data,lock}.mdb a/team/linked
 hold a store add
