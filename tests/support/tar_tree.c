@@ -60,7 +60,9 @@ struct state *tar_tree_import(FILE *archive, char *text, size_t text_len)
     struct state *state = state_new();
     fflush(archive);
     snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(archive));
-    bool is_made = tar_read(path, &tar, text, text_len);
+    struct tar_input *input = tar_input_open(path);
+    bool is_made = tar_read(input, &tar, text, text_len);
+    tar_input_close(input);
     if (is_made) {
         const int code = make_tree(state, &tar);
         is_made = code == ERR_OK;

@@ -124,7 +124,9 @@ static void expect_refusal(const struct member *members, const char *why)
     struct tar tar = {0};
     char path[64];
     snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(archive));
-    assert_false(tar_read(path, &tar, text, sizeof text));
+    struct tar_input *input = tar_input_open(path);
+    assert_false(tar_read(input, &tar, text, sizeof text));
+    tar_input_close(input);
     if (strstr(text, why) == NULL)
         fail_msg("'%s' in place of '%s'", text, why);
     tar_free(&tar);

@@ -286,8 +286,8 @@ static int play_deletions(const struct surplus *surplus, struct trial *trial)
     int code = ERR_OK;
     for (size_t i = surplus->count; i-- > 0 && code == ERR_OK;) {
         const struct request request = deletion_of(surplus->list[i].path);
-        uint64_t id;
-        if (trial_find(trial, request.delete.at, &id) != ERR_NO_NODE)
+        struct node_stat stat;
+        if (trial_stat(trial, request.delete.at, &stat) != ERR_NO_NODE)
             code = trial_take(trial, surplus->list[i].path, &request);
     }
     return code;

@@ -1,4 +1,4 @@
-/* All of an archive is read and checked, and its import is tried on a copy, before anything is changed. */
+/* All of the input is read and checked, and its import is tried on a copy, before anything is changed. */
 #include "fs/pactctl/archive/import_tar.h"
 
 #include <inttypes.h>
@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "fs/pactctl/archive/import_trial.h"
+#include "fs/pactctl/archive/kv_tree.h"
 #include "fs/pactctl/archive/losses.h"
 #include "fs/pactctl/tar/tar.h"
 #include "fs/pactctl/tool/connect.h"
@@ -27,7 +28,10 @@ struct tar_job {
     struct tool *tool;
     const struct tar_import *options;
     const char *path; /* The destination. */
+    bool has_keys;    /* The input is an export of etcd or Consul, so `tar` stays empty. */
     struct tar tar;
+    struct kv_export exported;
+    struct kv_tree kv;
     struct tar_maker maker; /* Only its settings are used, not its callbacks. */
     uint64_t replaced;
     bool has_fitted; /* A trial has succeeded. */
@@ -40,6 +44,11 @@ struct tar_job {
     struct progress progress;
     bool has_changed; /* The replicas have carried out a transaction. */
 };
+
+static int make_requests(struct tar_job *job, const struct tar_maker *maker)
+{
+    return job->has_keys ? kv_tree_make(&job->kv, maker) : tar_make(&job->tar, maker);
+}
 
 /* --- sending --- */
 
@@ -94,7 +103,7 @@ static int send_all(struct tar_job *job, const struct import_copy *copy)
 {
     struct tar_maker maker = job->maker;
     int code = EXIT_DONE;
-    for (size_t i = copy->count; i-- > 0 && code == EXIT_DONE;) {
+    for (size_t i = job->has_keys ? 0 : copy->count; i-- > 0 && code == EXIT_DONE;) {
         const struct where at = {copy->names[i].parent, bytes_of_text(copy->names[i].name)};
         const struct request request = {
             .kind = OP_DELETE, .delete = {.at = at, .version = NO_VERSION_CHECK, .expect_id = copy->names[i].stat.id}};
@@ -104,7 +113,7 @@ static int send_all(struct tar_job *job, const struct import_copy *copy)
     maker.find = find_on_replicas;
     maker.arg = job;
     if (code == EXIT_DONE)
-        code = tar_make(&job->tar, &maker);
+        code = make_requests(job, &maker);
     return code == EXIT_DONE ? send_batch(job) : code;
 }
 
@@ -118,8 +127,11 @@ static int take_in_trial(void *arg, const char *place, const struct request *req
 
 static int find_in_trial(void *arg, const char *place, struct where at, uint64_t *id)
 {
+    struct node_stat stat = {0};
     (void)place;
-    return trial_find(arg, at, id);
+    const int code = trial_stat(arg, at, &stat);
+    *id = stat.id;
+    return code;
 }
 
 /* A retry plays only the deletions, so that other clients have little time to change the names again. */
@@ -130,13 +142,15 @@ static int play_archive(void *arg, struct trial *trial)
     maker.take = take_in_trial;
     maker.find = find_in_trial;
     maker.arg = trial;
-    return job->has_fitted ? ERR_OK : tar_make(&job->tar, &maker);
+    if (job->has_keys)
+        kv_tree_merge(&job->kv, trial, job->options->replace);
+    return job->has_fitted ? ERR_OK : make_requests(job, &maker);
 }
 
 static bool is_in_archive(const void *arg, const char *name)
 {
     const struct tar_job *job = arg;
-    return tar_find(&job->tar, name, strlen(name)) != NULL;
+    return job->has_keys ? kv_tree_has_name(&job->kv, name) : tar_find(&job->tar, name, strlen(name)) != NULL;
 }
 
 static void warn_of_losses(const struct tar_job *job, const struct import_copy *copy)
@@ -151,7 +165,7 @@ static void warn_of_losses(const struct tar_job *job, const struct import_copy *
 
 static int try_and_send(struct tar_job *job)
 {
-    struct trial_plan plan = {.path = job->path, .deletes = true, .play = play_archive, .arg = job};
+    struct trial_plan plan = {.path = job->path, .deletes = !job->has_keys, .play = play_archive, .arg = job};
     struct import_copy copy = {0};
     int code = trial_look(job->tool, &plan, is_in_archive);
     job->maker = (struct tar_maker){.top_is_there = plan.has_top,
@@ -160,12 +174,14 @@ static int try_and_send(struct tar_job *job)
                                     .top_max_nodes = plan.top.max_nodes};
     if (!job->has_changed)
         job->replaced = plan.names.count;
-    if (code == EXIT_DONE && plan.names.count > 0 && !job->options->replace)
+    if (code == EXIT_DONE && plan.deletes && plan.names.count > 0 && !job->options->replace)
         code = fail("%s/%s: it is here already; -f replaces it, with all that is in it", job->options->below,
                     *plan.names.list);
     if (code == EXIT_DONE)
         code = trial_run(job->tool, &plan, &copy);
-    if (code == EXIT_DONE && !job->has_fitted)
+    if (job->kv.needs_replace)
+        fail("some keys are here already; -f replaces their values");
+    if (code == EXIT_DONE && plan.deletes && !job->has_fitted)
         warn_of_losses(job, &copy);
     job->has_fitted = code == EXIT_DONE;
     state_free(copy.state); /* It is as large as the archive, and only the names are still needed. */
@@ -210,18 +226,40 @@ static int find_any_id(void *arg, const char *place, struct where at, uint64_t *
     return EXIT_DONE;
 }
 
-/* Reads and checks the archive. This needs no replica, and it is all that -n does. */
+static bool has_name_of_json(const char *path)
+{
+    const char *name = strrchr(path, '/');
+    return strstr(name != NULL ? name : path, ".json") != NULL;
+}
+
+static bool read_input(struct tar_job *job, struct tar_input *input, char text[TEXT_BYTES])
+{
+    if (tar_input_peek(input, text, 1) == 0 && tar_input_error(input) == NULL) {
+        snprintf(text, TEXT_BYTES, "it is empty");
+        return false;
+    }
+    job->has_keys = kv_export_is_in(input) || (has_name_of_json(job->options->source) && !tar_input_is_archive(input));
+    return job->has_keys ? kv_export_read(input, &job->exported, text, TEXT_BYTES)
+                         : tar_read(input, &job->tar, text, TEXT_BYTES);
+}
+
+/* Reads and checks the input. This needs no replica, and it is all that -n does. */
 static int read_archive(struct tar_job *job)
 {
     char text[TEXT_BYTES];
     const char *source = job->options->source;
-    if (!tar_read(source, &job->tar, text, sizeof text))
+    struct tar_input *input = tar_input_open(source);
+    const bool is_read = read_input(job, input, text);
+    tar_input_close(input);
+    if (!is_read)
         return fail("%s: %s", strcmp(source, "-") == 0 ? "standard input" : source, text);
-    tar_place(&job->tar, job->options->below);
-    return tar_make(&job->tar, &(struct tar_maker){.top_is_there = true,
-                                                   .replace = job->options->replace,
-                                                   .take = check_request,
-                                                   .find = find_any_id});
+    if (job->has_keys)
+        kv_tree_build(&job->kv, &job->exported, job->options->below);
+    else
+        tar_place(&job->tar, job->options->below);
+    return make_requests(
+        job, &(struct tar_maker){
+                 .top_is_there = true, .replace = job->options->replace, .take = check_request, .find = find_any_id});
 }
 
 static void warn_of_hidden_digests(const struct tar *tar)
@@ -247,6 +285,19 @@ static void print_tar_summary(const struct tar_job *job)
                job->replaced);
 }
 
+/* Returns the exit code. */
+static int print_kv_summary(const struct tar_job *job)
+{
+    const struct kv_tree *kv = &job->kv;
+    if (job->tool->json)
+        json_print(json_pack("{s:I,s:I,s:I,s:I}", "keys", (json_int_t)kv->keys, "bytes", (json_int_t)kv->bytes,
+                             "leased_left_out", (json_int_t)kv->leased, "errors", (json_int_t)kv->errors));
+    else
+        printf("%" PRIu64 " keys with %" PRIu64 " bytes, %" PRIu64 " leased keys left out, %" PRIu64 " errors\n",
+               kv->keys, kv->bytes, kv->leased, kv->errors);
+    return kv->errors == 0 ? EXIT_DONE : EXIT_FAILED;
+}
+
 int import_tar(struct tool *tool, const struct tar_import *import)
 {
     struct tar_job *job = mem_new(sizeof *job);
@@ -256,13 +307,25 @@ int import_tar(struct tool *tool, const struct tar_import *import)
     int code = read_archive(job);
     if (code == EXIT_DONE && !import->only_look)
         code = send_archive(job);
-    if (code == EXIT_DONE) {
+    if (code == EXIT_DONE && job->has_keys) {
+        code = print_kv_summary(job);
+    } else if (code == EXIT_DONE) {
         warn_of_hidden_digests(&job->tar);
         print_tar_summary(job);
     }
+    kv_tree_free(&job->kv);
+    kv_export_free(&job->exported);
     tar_free(&job->tar);
     free(job);
     return code;
+}
+
+static bool has_known_content(const char *path)
+{
+    struct tar_input *input = tar_input_open(path);
+    const bool is_known = tar_input_is_archive(input) || kv_export_is_in(input);
+    tar_input_close(input);
+    return is_known;
 }
 
 /* The file's name is considered too, so that a damaged archive is not reported as a damaged ZooKeeper snapshot. */
@@ -276,5 +339,5 @@ bool import_is_tar(const char *source)
     if (stat(source, &stat_of) != 0 || S_ISDIR(stat_of.st_mode))
         return false;
     return !S_ISREG(stat_of.st_mode) || strstr(name, ".tar") != NULL || strstr(name, ".tgz") != NULL ||
-           tar_is_archive(source);
+           has_name_of_json(source) || has_known_content(source);
 }

@@ -31,7 +31,7 @@ int trial_look(struct tool *tool, struct trial_plan *plan, bool (*is_imported)(c
 int trial_run(struct tool *tool, const struct trial_plan *plan, struct import_copy *copy);
 /* Returns the code that the replicas would give. `place` is the path that a message names. */
 int trial_take(struct trial *trial, const char *place, const struct request *request);
-/* Sets *id to the id that a znode has in the trial. Returns ERR_OK or the error of the lookup. */
-int trial_find(const struct trial *trial, struct where at, uint64_t *id);
+/* Gives the stat of a znode in the trial, which has ids of its own. Returns ERR_OK or the error of the lookup. */
+int trial_stat(const struct trial *trial, struct where at, struct node_stat *stat);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "proto/base/limits.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 
@@ -77,8 +78,15 @@ static void read_more(struct layer *layer)
 /* xz allows zeros between its streams, and bsdtar pads with zeros what it writes to a pipe. */
 static void skip_zeros(struct layer *layer)
 {
-    for (struct bytes next; (next = layer_peek(layer, 1)).len > 0 && *(const uint8_t *)next.at == 0;)
-        layer_skip(layer, 1);
+    for (size_t skipped = 0, len; skipped <= LIMIT_TAR_PADDING_BYTES; skipped += len) {
+        const struct bytes next = layer_peek(layer, 1);
+        for (len = 0; len < next.len && ((const uint8_t *)next.at)[len] == 0;)
+            len++;
+        if (len == 0)
+            return;
+        layer_skip(layer, len);
+    }
+    layer_fail(layer, TAR_ENDLESS);
 }
 
 /* What follows the last stream is ignored, as the programs of these formats do. */

@@ -12,6 +12,8 @@ enum {
     LAYER_PEEK_BYTES = LAYER_BUFFER_BYTES / 2, /* the most that a reader can ask to see at once */
 };
 
+#define TAR_ENDLESS "more than 256 MiB of padding follow its end"
+
 struct layer;
 
 enum decoded { DECODED_MORE, DECODED_END, DECODED_DAMAGED };

@@ -18,6 +18,7 @@
 
 #include <stdio.h>
 
+#include "fs/pactctl/tar/tar_input.h"
 #include "replica/state/state.h"
 
 enum { TAR_PIECE_BYTES = 512 * 1024, TAR_STAT_BYTES = 512 };
@@ -69,11 +70,6 @@ struct tar;
 /* Works like tar_write followed by tar_read, except that the top has the path "" even if it is a file. */
 bool tar_of_tree(const struct node *top, struct tar *tar, char *text, size_t text_len);
 
-/* --- tar_input.c --- */
-
-/* Returns whether a file begins as a tar archive does, after decompression. It reads, so it is not for a pipe. */
-bool tar_is_archive(const char *path);
-
 /* --- tar_read.c --- */
 
 struct tar {
@@ -84,7 +80,7 @@ struct tar {
 };
 /* Reads a whole archive, which may be compressed or come from another program. On failure, returns false, and `text`
  * says what is wrong and where. Call tar_free even then. */
-bool tar_read(const char *path, struct tar *tar, char *text, size_t text_len);
+bool tar_read(struct tar_input *input, struct tar *tar, char *text, size_t text_len);
 struct tar_member;
 /* Adds a copy of one member. The top may be a file. Fails as tar_read does. */
 bool tar_add(struct tar *tar, const struct tar_member *member, char *text, size_t text_len);

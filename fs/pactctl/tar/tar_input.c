@@ -63,6 +63,15 @@ size_t tar_input_read(struct tar_input *input, void *to, size_t len)
     return layer_read(input->top, to, len);
 }
 
+size_t tar_input_peek(struct tar_input *input, void *to, size_t len)
+{
+    const struct bytes next = layer_peek(input->top, len);
+    if (len > next.len)
+        len = next.len;
+    memcpy(to, next.at, len);
+    return len;
+}
+
 const char *tar_input_error(const struct tar_input *input)
 {
     return layer_error(input->top);
@@ -76,10 +85,7 @@ void tar_input_close(struct tar_input *input)
     free(input);
 }
 
-bool tar_is_archive(const char *path)
+bool tar_input_is_archive(struct tar_input *input)
 {
-    struct tar_input *input = tar_input_open(path);
-    const bool is_archive = begins_archive(input->top);
-    tar_input_close(input);
-    return is_archive;
+    return begins_archive(input->top);
 }

@@ -2,6 +2,7 @@
 #ifndef PACT_TAR_INPUT_H
 #define PACT_TAR_INPUT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct tar_input;
@@ -10,6 +11,10 @@ struct tar_input;
 struct tar_input *tar_input_open(const char *path);
 /* Returns how many bytes were read. Fewer than `len` means the end, or an error. */
 size_t tar_input_read(struct tar_input *input, void *to, size_t len);
+/* Works like tar_input_read for at most 32 KiB, but leaves the bytes in the input. */
+size_t tar_input_peek(struct tar_input *input, void *to, size_t len);
+/* Returns whether the next bytes begin a tar archive. It takes none. */
+bool tar_input_is_archive(struct tar_input *input);
 /* Returns what went wrong, or NULL. The text lives as long as the input. */
 const char *tar_input_error(const struct tar_input *input);
 void tar_input_close(struct tar_input *input);

@@ -1,7 +1,7 @@
 /* Each static function that returns a text returns what is wrong, or NULL. */
 #include "fs/pactctl/tar/tar_parse.h"
 
-#include "fs/pactctl/tar/tar_input.h"
+#include "fs/pactctl/tar/layer.h"
 #include "fs/pactctl/tar/tar_pax.h"
 #include "proto/base/memory.h"
 
@@ -84,9 +84,12 @@ static const char *skip_content(struct tar_parser *parser, int64_t len)
 static const char *read_end(struct tar_parser *parser)
 {
     struct tar_block block;
-    while (tar_input_read(parser->input, &block, sizeof block) == sizeof block)
+    for (size_t len = 0; tar_input_read(parser->input, &block, sizeof block) == sizeof block; len += sizeof block) {
         if (!tar_is_zeros(&block) && tar_is_header(&block))
             return "further members follow its end";
+        if (len >= LIMIT_TAR_PADDING_BYTES)
+            return TAR_ENDLESS;
+    }
     return tar_input_error(parser->input);
 }
 
@@ -381,10 +384,10 @@ static const char *take_parsed(struct tar_parser *parser, int64_t size, struct t
 
 /* --- the parser --- */
 
-struct tar_parser *tar_parse_open(const char *path)
+struct tar_parser *tar_parse_open(struct tar_input *input)
 {
     struct tar_parser *parser = mem_new(sizeof *parser);
-    parser->input = tar_input_open(path);
+    parser->input = input;
     return parser;
 }
 
@@ -406,7 +409,6 @@ bool tar_parse_next(struct tar_parser *parser, struct tar_member *member, const 
 
 void tar_parse_close(struct tar_parser *parser)
 {
-    tar_input_close(parser->input);
     tar_free_xattrs(parser->xattrs, parser->xattr_count);
     free(parser->records.at);
     free(parser->path.at);

@@ -5,11 +5,12 @@
 #define PACT_TAR_PARSE_H
 
 #include "fs/pactctl/tar/tar_block.h"
+#include "fs/pactctl/tar/tar_input.h"
 
 struct tar_parser;
 
-/* Opens an archive. "-" is standard input. Never returns NULL: tar_parse_next reports an error of the open. */
-struct tar_parser *tar_parse_open(const char *path);
+/* The parser borrows `input`. Never returns NULL: tar_parse_next reports an error of the input. */
+struct tar_parser *tar_parse_open(struct tar_input *input);
 /* Fills *member, which borrows from the parser until the next call. At the archive's end, returns false and sets *wrong
  * to NULL. On an error, returns false and sets *wrong to a message. member->path is then the name of the faulty member,
  * or NULL. */

@@ -439,10 +439,10 @@ bool tar_add(struct tar *tar, const struct tar_member *member, char *text, size_
            refuse_member(&reader, member->path, "the name .pact is reserved");
 }
 
-bool tar_read(const char *path, struct tar *tar, char *text, size_t text_len)
+bool tar_read(struct tar_input *input, struct tar *tar, char *text, size_t text_len)
 {
     struct tar_reader reader = {.tar = tar, .text = text, .text_len = text_len};
-    struct tar_parser *parser = tar_parse_open(path);
+    struct tar_parser *parser = tar_parse_open(input);
     const bool is_read = read_members(&reader, parser);
     tar_parse_close(parser);
     if (is_read)
