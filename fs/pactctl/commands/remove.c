@@ -139,5 +139,7 @@ int command_rm(struct tool *tool, char **words)
         return code;
     removed_version = request.delete.version;
     code = connect_without_tree(tool, FOR_WRITES, NULL);
+    if (code == EXIT_DONE)
+        code = check_unambiguous(tool, words[0]);
     return code == EXIT_DONE ? each_path(tool, words[0], deep ? remove_tree : remove_one) : code;
 }

@@ -7,6 +7,7 @@
 #include "fs/pactctl/tool/ask.h"
 #include "fs/pactctl/tool/long_names.h"
 #include "proto/base/memory.h"
+#include "proto/base/text.h"
 
 #define WILDCARDS "*?["
 
@@ -101,6 +102,65 @@ static int expand_path(struct tool *tool, const char *path, struct paths *paths)
     if (code != ERR_OK)
         return fail_to_ask(tool, path, code);
     return paths->count > 0 ? EXIT_DONE : fail("%s: no znode matches", path);
+}
+
+/* Returns a pattern that matches only this path. The caller frees it. */
+static char *escape_wildcards(const char *path)
+{
+    char *pattern = mem_alloc(2 * strlen(path) + 1), *to = pattern;
+    for (; *path != '\0'; path++) {
+        if (strchr(WILDCARDS "\\", *path) != NULL)
+            *to++ = '\\';
+        *to++ = *path;
+    }
+    *to = '\0';
+    return pattern;
+}
+
+/* Returns whether the path has wildcards, and a backslash escapes each of them. */
+static bool is_escaped(const char *path)
+{
+    const char *at = path;
+    while (*(at += strcspn(at, WILDCARDS "\\")) == '\\' && at[1] != '\0')
+        at += 2;
+    return *at == '\0' && strpbrk(path, WILDCARDS) != NULL;
+}
+
+/* fail() would show each backslash as an octal escape, which nobody could paste. */
+static int refuse_ambiguous(const char *path, const char *escaped)
+{
+    char *quoted = quote_for_shell(escaped);
+    char *text = mem_format(
+        "%s is the name of a znode, and also a pattern for others; to remove only that znode, write %s", path, quoted);
+    if (text_has_control(text))
+        fail("%s", text);
+    else
+        fprintf(stderr, "pactctl: %s\n", text);
+    free(text);
+    free(quoted);
+    return EXIT_FAILED;
+}
+
+int check_unambiguous(struct tool *tool, const char *path)
+{
+    struct node_stat stat;
+    if (strpbrk(path, WILDCARDS) == NULL || ask_stat(tool, where_of(path), &stat) != ERR_OK)
+        return EXIT_DONE;
+    struct paths all = {0}, named = {0};
+    char *escaped = escape_wildcards(path);
+    int error = match(tool, path, &all), code = EXIT_DONE;
+    if (error == ERR_OK && all.count == 1)
+        error = match(tool, escaped, &named);
+    const bool matches_itself = named.count == 1 && strcmp(*all.list, *named.list) == 0;
+    /* The pattern does nothing for a key that may not list the directory. */
+    if (error != ERR_OK && error != ERR_ACCESS)
+        code = fail_to_ask(tool, path, error);
+    else if (is_escaped(path) || (error == ERR_OK && all.count > 0 && !matches_itself))
+        code = refuse_ambiguous(path, escaped);
+    free_paths(&all);
+    free_paths(&named);
+    free(escaped);
+    return code;
 }
 
 int each_path(struct tool *tool, const char *path, int (*visit)(struct tool *tool, const char *path, bool by_pattern))

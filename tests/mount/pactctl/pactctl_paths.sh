@@ -36,7 +36,17 @@ gives "one level only" "pactctl: /*in: no znode matches" ctl get '/*in'
 exits 1 "/w/nope*: no znode matches" ctl rm '/w/nope*'
 ctl create '/w/job-*' star >/dev/null
 gives "a name that has one is that znode" star ctl get '/w/job-*'
-gives "  for rm, too" "" ctl rm '/w/job-*'
+exits 1 "write '/w/job-\\*'" ctl rm '/w/job-*'
+exits 1 "write '/w/job-\\*'" ctl rm -r '/w/job-*'
+gives "  rm takes the escaped form" "" ctl rm '/w/job-\*'
+exits 1 "no znode matches" ctl rm '/w/job-\*'
+ctl create '/w/job-\*' backslash >/dev/null
+exits 1 "write '/w/job-\\\\\\*'" ctl rm '/w/job-\*'
+gives "  and that of a backslash" "" ctl rm '/w/job-\\\*'
+for name in 'job-[1]' 'job-?' 'only*' '[::1]'; do ctl create "/w/$name" x >/dev/null; done
+exits 1 "write '/w/job-\\[1]'" ctl rm '/w/job-[1]'
+exits 1 "write '/w/job-\\?'" ctl rm '/w/job-?'
+for name in 'job-\[1]' 'job-\?' 'only*' '[::1]'; do gives "  $name means one znode" "" ctl rm "/w/$name"; done
 gives "which leaves the others" $'.hidden\ndir\njob-1\njob-2\ntwo words' ctl ls /w
 status_is 1 ctl rm '/w/*'
 check "rm says what it cannot delete" grep -qx 'pactctl: /w/dir: the directory is not empty' "$WORK/out"
