@@ -30,6 +30,11 @@ check "pactctl create escapes the path that it prints on a terminal" escapes on_
 check "pactctl create leaves a backslash for scripts" test "$(ctl create '/a\b' '')" = '/a\b'
 tar -C "$m/d" -cf "$WORK/d.tar" .
 check "pactctl import escapes a name only once" escapes ctl import "$WORK/d.tar" /d
+mkdir "$WORK/checkout" && printf 'a\tb\r\nx\e[2K\e[1A\xc2\x9b\x9b\b\rz ü\n' >"$WORK/checkout/file"
+plan_shows() { "$@" -s "$SERVERS" apply -n "$WORK/checkout" /new >"$WORK/plan" && shows "$WORK/plan" '+x\033[2K\033[1A\302\233\233\010\015z ü'; }
+check "pactctl apply -n escapes a file's content on a terminal" plan_shows on_terminal "$PACT_BIN/pactctl"
+check "and in a pipe" plan_shows "$PACT_BIN/pactctl"
+check "but not its tabs and the ends of its lines" grep -qxF $'+a\tb\r' "$WORK/plan"
 ctl --json ls /d >"$WORK/json"
 check "JSON has no raw control character" is_harmless "$WORK/json"
 check "JSON has the exact name" python3 -c 'import json, sys; sys.exit(json.load(open(sys.argv[1]))["path"] != sys.argv[2])' \
