@@ -29,7 +29,7 @@ static bool become_replica_user(const struct host *host)
  * inside the unit. Without a configured host, a single local member stands in for the ensemble. */
 static _Noreturn void exec_check(const struct host *host, const char *const *options, int messages_fd)
 {
-    enum { MOST_ARGUMENTS = 16 };
+    enum { MOST_ARGUMENTS = 24 };
     const int directory_len = (int)(program_invocation_short_name - program_invocation_name);
     char *program = mem_format("%.*spactd", directory_len, program_invocation_name);
     const char *arguments[MOST_ARGUMENTS] = {program, "--check", "--data=/"};
@@ -50,7 +50,7 @@ static _Noreturn void exec_check(const struct host *host, const char *const *opt
     _exit(fail("cannot run %s: %s", program, strerror(errno)));
 }
 
-static bool run_check(const struct host *host, const char *const *options, int messages_fd)
+bool config_check_options(const struct host *host, const char *const *options, int messages_fd)
 {
     int status = -1;
     signal(SIGCHLD, SIG_DFL); /* If SIGCHLD were ignored, the kernel would keep no exit status. */
@@ -73,23 +73,10 @@ bool config_check_text(const struct host *host, const char *text, int messages_f
         error = errno;
     if (error != 0)
         fail("%s: %s", path, strerror(error));
-    const bool passes = error == 0 && run_check(host, (const char *[]){"--config", path, NULL}, messages_fd);
+    const bool passes = error == 0 && config_check_options(host, (const char *[]){"--config", path, NULL}, messages_fd);
     unlink(path);
     free(path);
     return passes;
-}
-
-bool config_check_tls(const char *certificate, const char *key, const char *authorities, int messages_fd)
-{
-    const char *const options[] = {"--zookeeper-tls=2281",
-                                   "--zookeeper-cert",
-                                   certificate,
-                                   "--zookeeper-cert-key",
-                                   key,
-                                   authorities != NULL ? "--zookeeper-ca" : NULL,
-                                   authorities,
-                                   NULL};
-    return run_check(NULL, options, messages_fd);
 }
 
 int config_check(const struct host *host, const char *text)

@@ -12,7 +12,8 @@ int config_check(const struct host *host, const char *text);
 
 /* These two return whether the test has passed. pactd writes its warnings and its reason to `messages_fd`. */
 bool config_check_text(const struct host *host, const char *text, int messages_fd);
-/* `authorities` may be NULL. The files are read with the caller's permissions. */
-bool config_check_tls(const char *certificate, const char *key, const char *authorities, int messages_fd);
+/* `options` end with NULL. With `host` NULL, a single local member stands in, and the files are read with the caller's
+ * permissions. */
+bool config_check_options(const struct host *host, const char *const *options, int messages_fd);
 
 #endif

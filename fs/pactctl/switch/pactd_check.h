@@ -6,8 +6,8 @@
 
 /* Prints what pactd says, and counts the findings. Call it after settings_translate.
  *
- * If the replica has a unit, all of pactd.conf must pass. Otherwise pactd may get further options on its command line.
- * Only the files for TLS are tried then, and a failure is a warning. */
+ * All of pactd.conf and the proposed values must pass. Without a unit, the operator can accept a failure, because pactd
+ * may get further options on its command line. A failure of files for TLS that are only proposed is a warning. */
 void pactd_check(struct switch_run *run);
 
 #endif

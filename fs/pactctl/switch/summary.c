@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "fs/pactctl/switch/proposals.h"
 #include "fs/pactctl/switch/servers.h"
 
 static const struct {
@@ -71,8 +72,10 @@ static void print_settings(json_t *settings)
 {
     puts("These lines of pactd.conf correspond to zoo.cfg:");
     for (void *at = json_object_iter(settings); at != NULL; at = json_object_iter_next(settings, at)) {
-        printf("    %s = ", json_object_iter_key(at));
-        print_path(json_string_value(json_object_iter_value(at)), NULL);
+        char *line = setting_line(json_object_iter_key(at), json_string_value(json_object_iter_value(at)));
+        if (line != NULL)
+            printf("    %s\n", line);
+        free(line);
     }
 }
 

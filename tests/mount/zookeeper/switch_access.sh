@@ -24,7 +24,7 @@ cfg_has() { printf '%s\n' "$@" | cat "$WORK/base.cfg" - >"$cfg"; }
 config_dir=$WORK/etc
 trial() { "$PACT_BIN/pactctl" --config-dir "$config_dir" from-zookeeper -n "$@" "$cfg" "$WORK/data-1"; }
 says() { prints "$1" "$2" trial "${@:3}"; } # STATUS TEXT [OPTION...]
-result_has() { trial --json | jq -e "$1"; }
+result_has() { trial --json "${@:2}" | jq -e "$1"; }
 is_silent() { result_has '.warnings + .refusals == 0'; }
 # Writes the printed settings into pactd.conf, and changes them. Without an argument, the host has no pactd.conf.
 conf_with() { # [SED_SCRIPT]
@@ -40,7 +40,8 @@ echo "# the server's line"
 echo JVMFLAGS=-Djava.net.preferIPv4Stack=true >"$zoo/java.env"
 ports_are() { # PLAIN TLS LINE...
     cfg_has "${@:3}"
-    check "${*:3} gives $1 and $2" result_has "[.settings.zookeeper, .settings[\"zookeeper-tls\"] | . // \"none\"] == [\"$1\", \"$2\"]"
+    check "${*:3} gives $1 and $2" result_has "[.settings.zookeeper, .settings[\"zookeeper-tls\"] | . // \"none\"] == [\"$1\", \"$2\"]" \
+        --accept local-users
 }
 ports_are "127.0.0.1:$port" "127.0.0.2:$tls" "$line;127.0.0.1:$port;127.0.0.2:$tls"
 ports_are "0.0.0.0:$port" "[::1]:$tls" "$line:participant;$port;[::1]:$tls"
@@ -62,12 +63,19 @@ for host in '[::]' 0.0.0.0 192.0.2.1; do
     check "$host in place of loopback is named" says 0 "but ZooKeeper is open only at 127.0.0.1:$port"
 done
 conf_with "s/zookeeper = .*/zookeeper = $port\nlisten = 0.0.0.0/"
-check "so is a port that follows listen" says 0 'but ZooKeeper is open only at'
+check "so is a port that follows listen" says 0 'but ZooKeeper is open only at' --accept pactd-check
 cfg_has "clientPort=$port" clientPortAddress=192.0.2.1
 conf_with "s/zookeeper = .*/zookeeper = [::]:$port/"
 check "and all addresses in place of one" says 0 "but ZooKeeper is open only at 192.0.2.1:$port"
 cfg_has "secureClientPort=$tls"
-check "and a port that ZooKeeper lacks" says 0 "zookeeper = [::]:$port, but ZooKeeper has no such port"
+check "and a port that ZooKeeper lacks" says 0 "zookeeper = [::]:$port, but ZooKeeper has no such port" --accept local-users
+check "a ZooKeeper that needs certificates is not opened to local users" says 1 '(--accept local-users '
+
+echo "# a pactd.conf that pactd refuses"
+cfg_has "clientPort=$port"
+conf_with 's/words = .*/words = reqs/'
+check "is refused without a unit too" says 1 '"reqs" is not a four-letter command'
+check "unless the operator accepts that" says 0 'warning: the settings have not passed' --accept pactd-check
 
 echo "# trust stores"
 conf_with
@@ -163,7 +171,7 @@ rm "$zoo/java.env"
 cfg_has "clientPort=$port" authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider kerberos.removeHostFromPrincipal=true
 check "a provider without a running server is a warning" says 0 'warning: an authProvider names SASL, but no JAAS file is known'
 conf_with "\$a zookeeper-sasl = $zoo/jaas"
-check "with the operator's file, the other settings for SASL are needed" says 0 'lacks zookeeper-sasl-remove = host'
+check "with the operator's file, the other settings for SASL are needed" says 0 'lacks zookeeper-sasl-remove = host' --accept pactd-check
 
 echo "# a host with systemd"
 { mount -t tmpfs none /run && mkdir -p /run/systemd/system && cp -a /etc /run && rm -rf /run/etc/pactfs &&

@@ -39,6 +39,23 @@ for text in 'does not answer dump' 'minSessionTimeout=100: the nearest' 'jute.ma
     check "a value that pactd cannot take: $text" says 0 "$text"
 done
 
+echo "# values mean what they mean to ZooKeeper"
+for list in '"*"' "'*'" 'mntr cons' MNTR '* # all' reqs; do
+    new_host "4lw.commands.whitelist=$list"
+    check "$list allows no command" eval 'omits "zookeeper-words =" && says 0 "ZooKeeper ignores $list"'
+done
+new_host '4lw.commands.whitelist=srvr , reqs,,mntr'
+check "an unknown word is dropped" says 0 $'zookeeper-words = srvr,mntr\n'
+words=conf,cons,crst,dirs,dump,envi,gtmk,hash,isro,mntr,ruok,srst,srvr,stat,stmk,wchc,wchp,wchs
+new_host 4lw.commands.whitelist=$words
+check "pactd accepts all of ZooKeeper's commands" says 0 "zookeeper-words = $words"
+new_host 'ensembleAuthName="blue"' 'superUser=CORP\\admin # old' authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+script_has "JVMFLAGS=-Djava.security.auth.login.config=$zoo/jaas"
+check "quotes stay a part of a value" says 0 "zookeeper-ensemble = '\"blue\"'"
+check "so do a backslash and what looks like a comment" says 0 'zookeeper-sasl-super = "CORP\admin # old"'
+new_host 'ensembleAuthName=a\nzookeeper-words = *'
+check "a value cannot add a line" eval 'says 0 "no line of pactd.conf can give zookeeper-ensemble" && omits "    zookeeper-ensemble"'
+
 echo "# scripts"
 new_host
 for value in '$SIZE' '"$SIZE"' '$((4 << 20))' '`size`' '4"$ZEROS"' 4M; do
@@ -96,7 +113,8 @@ check "are named" says 0 'server.4 at 127.0.0.4 is an observer'
 
 echo "# mounts"
 new_host sessionRequireClientSASLAuth=true
-check "the check warns of local users" says 0 'mounts will show each znode'
+check "the check refuses to open the tree to local users" says 1 'to prevent that (--accept local-users'
+check "unless the operator accepts that" prints 0 'mounts will show each znode' convert from 1 -n --accept local-users
 start_members 1 && eventually ctl sync && start_mount "$WORK/m"
 chmod o= "$WORK/m" && chmod o+x "$WORK"
 check "but not after its remedy" omits 'mounts will show'

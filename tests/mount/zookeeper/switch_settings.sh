@@ -6,12 +6,13 @@
 
 configure_hosts 1 clientPortAddress= sessionRequireClientSASLAuth=true kerberos.remove{Host,Realm}FromPrincipal=true
 write_zookeeper 1
-port=${ZK_PORTS[1]} settings=$(convert from 1 -n | grep ' = ')
+port=${ZK_PORTS[1]} settings=$(convert from 1 -n --accept local-users | grep ' = ' | sed "s,FILE,$WORK/jaas,")
+install -m 600 /dev/stdin "$WORK/jaas" <<<'Server { Module required user_kafka="secret"; };'
 mkdir "$WORK/etc"
 
 trial_with() { # SED_SCRIPT
     printf '%s\n' 'id = 1' "data = $WORK/data-1" "ensemble = $ENSEMBLE" "$settings" | sed "$1" >"$WORK/etc/pactd.conf"
-    "$PACT_BIN/pactctl" --config-dir "$WORK/etc" from-zookeeper -n "$WORK/zoo-1/zoo.cfg" "${@:2}"
+    "$PACT_BIN/pactctl" --config-dir "$WORK/etc" from-zookeeper -n --accept local-users "$WORK/zoo-1/zoo.cfg" "${@:2}"
 }
 accepts() { trial_with "$1" --json | jq -e '.warnings == 1 and .refusals == 0'; } # The warning is about the mounts.
 names() { prints 0 "$1" trial_with "$2"; }
@@ -34,5 +35,5 @@ else
     leave_out "this kernel has no IPv6"
 fi
 echo JVMFLAGS=-Djava.net.preferIPv4Stack=true >"$WORK/zoo-1/java.env"
-check "the port is only for IPv4 if Java's was" prints 0 "zookeeper = 0.0.0.0:$port" convert from 1 -n
+check "the port is only for IPv4 if Java's was" prints 0 "zookeeper = 0.0.0.0:$port" convert from 1 -n --accept local-users
 finish
