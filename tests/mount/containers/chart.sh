@@ -46,6 +46,19 @@ check "the chart's own options of pactd are refused" refuses ensemble replica.op
 check "a restore needs the backups' claim" refuses backup.claim restore=latest
 check "a label that selectors use is refused" refuses app.kubernetes.io/name 'replica.podLabels.app\.kubernetes\.io/name=x'
 
+echo "# ZooKeeper's ports beside teams"
+with_team() { template a b --set-json 'teams={"web": {}}' "$@" >/dev/null; }
+opens() { local said && ! said=$(with_team "${@:2}" 2>&1) && grep -F "$1" <<<"$said"; } # TEXT OPTION...
+peer() { echo "--set-json=zookeeper.clients=[{\"namespaceSelector\": $1, \"podSelector\": {\"matchLabels\": {\"a\": \"b\"}}}]"; }
+check "the default peer is refused" opens 'port 2181: set zookeeper.plain to false'
+check "also in an upgrade" opens zookeeper.clients --is-upgrade
+for selector in '{}' '{"matchLabels": {}}'; do check "so is another label in the namespaces $selector" opens 2181 "$(peer "$selector")"; done
+check "and TLS without certificates" opens 'port 2281' --set zookeeper.plain=false,zookeeper.tls.secret=a,zookeeper.tls.clientCertificates=false
+check "named namespaces pass" with_team "$(peer '{"matchLabels": {"trusted": "yes"}}')"
+for value in zookeeper.plain=false replica.options.zookeeper-require-auth=yes; do check "so does $value" with_team --set $value; done
+check "and a removed team" template a b --set-json 'teams={"web": null}'
+check "and the manual's values" template a b --values <(example kubernetes.md 'repository:')
+
 render all a-b c "${all[@]}"
 render again a-b c "${all[@]}" --is-upgrade
 check "an upgrade renders the same objects" cmp "$WORK/all" "$WORK/again"

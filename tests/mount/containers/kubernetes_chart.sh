@@ -142,7 +142,7 @@ prepare_cluster() {
     load_programs next "$PACT_BIN"
     ln -sr "$CACHE/busybox.tar" "$SHARE"
     load_image busybox:musl '{}' busybox.tar || fail "BusyBox's image cannot be loaded"
-    example kubernetes.md 'repository:' >"$SHARE/pactfs.yaml"
+    example kubernetes.md 'repository:' | sed 's/name: kafka/name: web/' >"$SHARE/pactfs.yaml"
     cp "$SOURCES"/tests/mount/containers/kubernetes_clients.* "$SHARE"
     openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pactfs-zookeeper.pactfs -keyout "$SHARE/tls.key" -out "$SHARE/tls.crt" 2>/dev/null
     cp "$SHARE/tls.crt" "$SHARE/ca.crt"
@@ -272,7 +272,7 @@ correct_upgrades() {
 # The release is that of an application, which has the chart as a dependency.
 correct_installation() {
     local NAMESPACE=shop
-    local install=(helm -n shop upgrade --install pactfs shop --wait --set 'pactfs.image.tag=next,pactfs.teams.web.namespace=shop')
+    local install=(helm -n shop upgrade --install pactfs shop --wait --set 'pactfs.image.tag=next,pactfs.teams.web.namespace=shop,pactfs.zookeeper.plain=false')
     mkdir -p "$SHARE"/shop/{charts,templates}
     cp -r "$SOURCES/$CHART" "$SHARE/shop/charts"
     cp "$SOURCES/examples/helm/worker.yaml" "$SHARE/shop/templates"

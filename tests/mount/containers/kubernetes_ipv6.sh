@@ -12,7 +12,7 @@ in_replica() { k exec pactfs-pactd-1 -c pactd -- "$@"; }
 unshare --net sh -c 'ip link set lo up && ip address add fd00::1 dev lo' || skip "there is no IPv6"
 start_cluster 1
 load_programs local "$PACT_BIN"
-example kubernetes.md 'repository:' >"$SHARE/pactfs.yaml"
+example kubernetes.md 'repository:' | sed 's/name: kafka/name: pactfs/' >"$SHARE/pactfs.yaml"
 
 check "the chart is installed" page 'install pactfs' || finish
 check "the example's pods start" page 'rollout status'
