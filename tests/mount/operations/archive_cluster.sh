@@ -28,9 +28,10 @@ start_writer || fail "the writer does not start"
 follow 1 upgrade.md 'pactctl backup'
 for h in 1 2 3; do
     follow $h upgrade.md 'state-version ='
-    follow $h upgrade.md 'dpkg --purge'
+    follow $h upgrade.md 'dpkg --remove'
     follow $h install.md 'tar -xf'
     follow $h upgrade.md 'enable --now'
+    check "a later purge keeps the data of host $h" on $h sh -c 'dpkg --purge pactfs && test -e /var/lib/pactfs/lock -a -e /etc/pactfs/servers'
     follow $h upgrade.md 'upgrade replica'
     check "host $h runs the archive's replica" on $h sh -c 'grep -q /usr/local/lib/pactfs/ /proc/$(pgrep -x pactd)/maps'
     writer_goes_on "after host $h"
