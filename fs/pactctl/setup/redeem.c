@@ -17,8 +17,8 @@ static int check_fits(const struct host_key *key, const struct item_credential *
     if (key->state == HOST_KEY_NONE)
         return EXIT_DONE;
     if (offer != NULL && strcmp(offer->principal, key->known.principal) != 0)
-        return fail("%s/%s is another key of this cluster; delete it first to use the key of the invitation",
-                    key->dir->path, key->state == HOST_KEY_PENDING ? "joining.key" : "mount.key");
+        return fail("%s/%s " OTHER_KEY_ADVICE, key->dir->path,
+                    key->state == HOST_KEY_PENDING ? "joining.key" : "mount.key");
     if (name != NULL && key->state != HOST_KEY_SHARED && strcmp(name, key->known.is.name) != 0)
         return fail("this host has the name %s already", key->known.is.name);
     return EXIT_DONE;

@@ -5,6 +5,11 @@
 #include "fs/pactctl/setup/host_key.h"
 #include "fs/pactctl/setup/invitation.h"
 
+/* A key whose file is merely deleted stays valid. */
+#define OTHER_KEY_ADVICE                                                                                               \
+    "is another key of this cluster; to use the invitation, run pactctl leave first, which revokes a host's own key; " \
+    "a shared key stays valid until pactctl rekey --end-old"
+
 struct redemption {
     struct host_key key;
     bool can_repeat; /* The invitation admits any number of hosts. */

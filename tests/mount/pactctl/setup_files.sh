@@ -126,7 +126,7 @@ check "join with a granted key" join_with web web
 check "the key may write its directory" on web create /web/f x
 exits 1 "denied" on web create /other/f x
 refuses 1 "only a member can invite a replica" on web invite --replica
-refuses 1 "another key of this cluster" join_with mount web
+refuses 1 "another key of this cluster; to use the invitation, run pactctl leave" join_with mount web
 on a revoke web
 refuses 1 "cannot join the cluster" join_with web late
 on a invite --grant web /web r >"$WORK/web"
