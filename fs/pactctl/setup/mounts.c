@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "fs/pactctl/setup/place.h"
+#include "fs/pactctl/tool/unit_variable.h"
 #include "proto/base/memory.h"
 #include "proto/os/clock.h"
 
@@ -53,7 +54,7 @@ static bool has_own_servers(const struct host *host, const char *unit)
     char list[SERVERS_TEXT_BYTES];
     const char *instance = strchr(unit, '@');
     char *file = mem_format("mount%.*s", (int)(strrchr(unit, '.') - instance), instance);
-    const bool has = read_setting(host->dir.path, file, "pactfs-servers", list, sizeof list);
+    const bool has = unit_variable_read(host->dir.path, file, "PACTFS_SERVERS", list, sizeof list);
     free(file);
     return has;
 }
