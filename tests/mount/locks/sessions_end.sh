@@ -12,7 +12,7 @@ PATH=$PACT_BIN:$PATH KEYS=$WORK/keys
 pactctl keygen "$KEYS" >/dev/null
 export PACTFS_KEY=$KEYS/mount.key
 start_ensemble 3
-start_mount "$WORK/a" -o session_timeout=3s
+start_mount "$WORK/a" -o session_timeout=3s,lost=none
 new_host b
 mount_on b
 mkdir a/team && sync b && mkfifo gate
