@@ -9,7 +9,7 @@ cd "$WORK" || exit 1
 start_pactd
 boot_host a -o session_timeout=300s
 boot_far_host b -o session_timeout=300s,op_timeout=300s
-boot_far_host c -o session_timeout=4s
+boot_far_host c -o session_timeout=4s,lost=none
 
 # shell HOST NAME starts a shell that stays. `tell NAME COMMAND` has it run the command, and `gives NAME TEXT` reads the output.
 declare -A inputs=() outputs=()

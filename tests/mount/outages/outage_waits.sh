@@ -45,7 +45,7 @@ KEYS=$WORK/writer play "  also with a granted key and commit=0" two_outages $pat
 play "a reader with consistency=open outlasts a change and a reconnect" reader_meets_reconnect $patient,consistency=open
 play "a call after one that has failed meets the changes of an outage" after_lost_repetition session_timeout=300s,op_timeout=5s,outage_wait=300s
 KEYS=$WORK/user play "  also a move into a directory that the key may only search" moved_out_of_sight $patient
-play "a wait outlasts the session, and only the holder is fenced" session_lost session_timeout=4s,outage_wait=300s
+play "a wait outlasts the session, and only the holder is fenced" session_lost session_timeout=4s,outage_wait=300s,lost=none
 play "calls fail at op_timeout after the outage began" wait_ends session_timeout=300s,op_timeout=4s
 play "outage_wait=2s ends the wait early" wait_ends $patient,outage_wait=2s
 play "an open with O_RDWR succeeds later, and its path is checked" unchecked_opens $patient,outage_wait=2s
