@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -51,6 +52,43 @@ static void an_age_counts_back_from_now(void **state)
     assert_in_range(moment.ns + 2 * HOUR, before_ns, clock_wall_ns());
     assert_true(moment_is_relative("-2h"));
     assert_false(moment_is_relative("2024-02-29"));
+}
+
+static void an_age_may_have_words(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        int64_t ns;
+    } ages[] = {{"1 hour ago", HOUR},          {"2 hours ago", 2 * HOUR},  {"90 min ago", 5400 * SECOND},
+                {"5 seconds ago", 5 * SECOND}, {"1 week ago", 168 * HOUR}, {"2h ago", 2 * HOUR}};
+    for (size_t i = 0; i < sizeof ages / sizeof *ages; i++) {
+        struct moment moment;
+        const int64_t before_ns = clock_wall_ns() - SECOND / 1000;
+        assert_int_equal(moment_parse(ages[i].text, &moment), ERR_OK);
+        assert_in_range(moment.ns + ages[i].ns, before_ns, clock_wall_ns());
+        assert_true(moment_is_relative(ages[i].text));
+    }
+}
+
+/* In the chosen zone it is now between noon and one, so no midnight falls into the test. */
+static void a_time_of_day_means_today(void **state)
+{
+    (void)state;
+    char text[32];
+    const int64_t now_ns = clock_wall_ns(), hour_ns = now_ns - now_ns % HOUR, midnight_ns = hour_ns - 12 * HOUR;
+    const int east = 12 - (int)(now_ns / HOUR % 24);
+    snprintf(text, sizeof text, "ZONE%+d", -east);
+    assert_int_equal(setenv("TZ", text, 1), 0);
+    expect_time("today", midnight_ns);
+    expect_time("yesterday", midnight_ns - 24 * HOUR);
+    expect_time("01:40", midnight_ns + 6000 * SECOND);
+    expect_time("01:40:07.5", midnight_ns + 6007 * SECOND + SECOND / 2);
+    expect_refusal("23:00", ERR_TOO_LATE);
+    assert_true(moment_is_relative("today") && moment_is_relative("01:40"));
+    assert_int_equal(setenv("TZ", "UTC0", 1), 0);
+    snprintf(text, sizeof text, "01:40%+03d:00", east);
+    expect_time(text, midnight_ns + 6000 * SECOND);
 }
 
 static void a_time_may_name_its_zone(void **state)
@@ -101,7 +139,23 @@ static void other_texts_are_refused(void **state)
                                         "@-1",
                                         "@1x",
                                         "12x",
-                                        "yesterday",
+                                        "tomorrow",
+                                        "today ",
+                                        "1:40",
+                                        "24:00",
+                                        "01:4",
+                                        "01:40x",
+                                        " ago",
+                                        "ago",
+                                        "1 ago",
+                                        "hour ago",
+                                        "1  ago",
+                                        "-1 hour ago",
+                                        "1 hourss ago",
+                                        "1 month ago",
+                                        "1.5 hours ago",
+                                        "99999999999999999999 days ago",
+                                        "9999 weeks ago",
                                         "-100000d",
                                         "18446744073709551616",
                                         "2023-02-29",
@@ -129,6 +183,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_number_is_a_zxid),
         cmocka_unit_test(an_age_counts_back_from_now),
+        cmocka_unit_test(an_age_may_have_words),
+        cmocka_unit_test(a_time_of_day_means_today),
         cmocka_unit_test(a_time_may_name_its_zone),
         cmocka_unit_test(a_time_without_a_zone_is_local),
         cmocka_unit_test(the_earliest_time_does_not_mean_now),

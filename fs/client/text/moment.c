@@ -1,5 +1,6 @@
 #include "fs/client/text/moment.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -10,9 +11,30 @@
 
 #define NS_PER_S INT64_C(1000000000)
 
+static bool is_digit(char letter)
+{
+    return letter >= '0' && letter <= '9';
+}
+
+static bool is_time_of_day(const char *text)
+{
+    return is_digit(text[0]) && is_digit(text[1]) && text[2] == ':';
+}
+
+static bool is_day_word(const char *text)
+{
+    return strcmp(text, "today") == 0 || strcmp(text, "yesterday") == 0;
+}
+
+static bool ends_with_ago(const char *text)
+{
+    const char *last = strrchr(text, ' ');
+    return last != NULL && strcmp(last, " ago") == 0;
+}
+
 bool moment_is_relative(const char *text)
 {
-    return *text == '-';
+    return *text == '-' || is_time_of_day(text) || is_day_word(text) || ends_with_ago(text);
 }
 
 static int parse_age(const char *text, int64_t *ns)
@@ -28,12 +50,36 @@ static int parse_age(const char *text, int64_t *ns)
     return ERR_OK;
 }
 
-/* --- absolute times. Each take_ function advances *text only past what it accepts. --- */
-
-static bool is_digit(char letter)
+/* Accepts "10m ago", and "10 minutes ago". */
+static int parse_ago(const char *text, int64_t *ns)
 {
-    return letter >= '0' && letter <= '9';
+    static const struct {
+        const char *word, *unit;
+        int factor;
+    } units[] = {{"second", "s", 1}, {"sec", "s", 1}, {"minute", "m", 1}, {"min", "m", 1},
+                 {"hour", "h", 1},   {"day", "d", 1}, {"week", "d", 7}};
+    char age[64], *word;
+    const size_t len = strlen(text) - strlen(" ago");
+    if (len >= sizeof age || !is_digit(*text))
+        return ERR_INVALID;
+    snprintf(age, sizeof age, "%.*s", (int)len, text);
+    if (strchr(age, ' ') == NULL)
+        return moment_is_decimal(age) ? ERR_INVALID : parse_age(age, ns);
+    const long long count = strtoll(age, &word, 10);
+    if (*word++ != ' ' || count > INT32_MAX)
+        return ERR_INVALID;
+    if (age[len - 1] == 's')
+        age[len - 1] = '\0';
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (strcmp(word, units[i].word) == 0) {
+            snprintf(age, sizeof age, "%lld%s", count * units[i].factor, units[i].unit);
+            return parse_age(age, ns);
+        }
+    }
+    return ERR_INVALID;
 }
+
+/* --- absolute times. Each take_ function advances *text only past what it accepts. --- */
 
 static bool take_one_of(const char **text, const char *letters)
 {
@@ -147,6 +193,31 @@ static int parse_date(const char *text, int64_t *ns)
     return parse_zone(text, &east_s) ? set_time((int64_t)timegm(&date) - east_s, fraction_ns, ns) : ERR_INVALID;
 }
 
+/* Accepts a time of today, "today" and "yesterday". With a zone, today is that zone's day. */
+static int parse_recent(const char *text, int64_t *ns)
+{
+    struct tm day = {0};
+    int64_t fraction_ns;
+    int east_s = 0;
+    char date[96];
+    const char *rest = text;
+    const bool has_time = is_time_of_day(text);
+    if (has_time && (!take_time_of_day(&rest, &day, &fraction_ns) || (*rest != '\0' && !parse_zone(rest, &east_s))))
+        return ERR_INVALID;
+    const time_t now = (time_t)(clock_wall_ns() / NS_PER_S) + east_s;
+    tzset();
+    if (has_time && *rest != '\0')
+        gmtime_r(&now, &day);
+    else
+        localtime_r(&now, &day);
+    day.tm_mday -= strcmp(text, "yesterday") == 0;
+    timegm(&day); /* The day 0 becomes the last day of the month before. */
+    const size_t len = strftime(date, sizeof date, "%F", &day);
+    if (has_time && (size_t)snprintf(date + len, sizeof date - len, "T%s", text) >= sizeof date - len)
+        return ERR_INVALID;
+    return parse_date(date, ns);
+}
+
 static int parse_seconds(const char *text, int64_t *ns)
 {
     char *end;
@@ -176,8 +247,12 @@ static int parse_zxid(const char *text, uint64_t *zxid)
 int moment_parse(const char *text, struct moment *moment)
 {
     *moment = (struct moment){0};
-    if (moment_is_relative(text))
+    if (*text == '-')
         return parse_age(text + 1, &moment->ns);
+    if (ends_with_ago(text))
+        return parse_ago(text, &moment->ns);
+    if (is_time_of_day(text) || is_day_word(text))
+        return parse_recent(text, &moment->ns);
     if (*text == '@')
         return parse_seconds(text + 1, &moment->ns);
     if (!is_digit(*text))
