@@ -39,6 +39,8 @@ struct command {
     const char *summary; /* The summary of a command must fit its one line in the overview. */
     const char *details;
     const char *example; /* The words after the name. */
+    /* The command was released without options. So a word that is not exactly one of its options is an operand. */
+    bool has_dashed_operands;
 
     /* A command with verbs has neither `run` nor `options`, because each verb is a command of its own. A row without a
      * name ends the table. */
