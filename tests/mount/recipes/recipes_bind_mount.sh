@@ -63,6 +63,22 @@ if installed strace; then
     umount -l etc/unsynced
 fi
 
+echo "# two sidecars keep a line each in a file that the kubelet rewrites"
+mkdir one two "$a/names" && echo localhost >pod && sync "$b"
+for side in one two; do
+    : >$side/hosts && mount --bind pod $side/hosts
+    on 1 config-render --settle 0 --reload "echo >>pod.loaded" @/names $side/hosts sh -c "grep -vx $side $PWD/pod; echo $side" &
+    eventually grep -qx $side pod
+done
+has_lines() { [[ $(sort pod | xargs) == "$1" ]]; }
+echo rewritten >pod
+check "both lines return" eventually has_lines 'one rewritten two'
+is_at_rest() { local loads && loads=$(wc -l <pod.loaded) && ! happens_within 3 not lines pod.loaded "$loads"; }
+check "  and the recipes come to rest" eventually is_at_rest
+echo edited >etc/plain
+check "ordinary: an edit of a plain file stays until the next change" not happens_within 2 has etc/plain first
+umount -l {one,two}/hosts
+
 bind list etc/list
 mkdir "$a/web" && echo 10.0.0.7:80 >"$a/web/one" && sync "$b"
 on 1 service-discovery @/web etc/list &

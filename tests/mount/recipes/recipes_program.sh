@@ -13,11 +13,16 @@ for program in {serve,backup,compute,worker,scheduler,encode,fetch,report,apply}
     printf '#!/bin/sh\n: >"$MARK"\n' | install /dev/stdin "bin/$program"
 done
 mapfile -t names < <(pactfs-recipes --help | awk '/^  / { print $1 }')
-check "there are 15 recipes" test ${#names[@]} = 15
+check "there are 16 recipes" test ${#names[@]} = 16
 for name in "${names[@]}"; do
     mkdir -p "$a/$name/web" && echo text >"$a/$name/web/nginx.conf"
     case $name in
     *-queue) pactfs-work-queue "$a/$name/encode" put ;;
+    rollout-wait)
+        pactfs-config-render --template /dev/null --rollout "$a/$name/rollout" --soak 0 "$a/$name/web" "$name.conf" cat nginx.conf &
+        eventually grep -rq ' ok ' "$a/$name/rollout" 2>/dev/null
+        kill $!
+        ;;
     double-barrier) mkdir -p "$a/$name/step7/other" ;;
     two-phase-commit) mkdir -p "$a/$name/tx42/votes" && ln -s commit "$a/$name/tx42/decision" ;;
     esac
@@ -41,6 +46,15 @@ rise barrier x rise
 further barrier x raise now
 COMMAND config-reload x
 --chek config-render --chek true . file true
+--rollout config-render --health true . file true
+--rollout config-render --soak 1 . file true
+'a b' config-render --rollout r --name 'a b' . file true
+.hidden config-render --rollout r --name .hidden . file true
+'{seq}' config-render --rollout r --name 'a{seq}' . file true
+later config-render --rollout r --soak later . file true
+ROLLOUT rollout-wait .
+COUNT rollout-wait . r 0
+NAME service-registry . disable
 soon config-render --settle soon . file true
 CHECK config-render --check '' . file true
 TEMPLATE config-render --template '' . file true
