@@ -42,14 +42,12 @@ check "counter.c compiles" cc -Wall -Wextra -Wconversion -Wshadow -Wpedantic -We
 count_on() { for _ in {1..10}; do echo "${mounts[$1]}/count"; done | on_host "$1" xargs -n 1 -P 2 ./counter; }
 check "30 counters on three hosts get 30 numbers" diff <(seq 30) <(for i in 0 1 2; do count_on $i & done | sort -n)
 
-if /usr/bin/python3 -c 'import pyinotify' 2>/dev/null; then
-    on 1 basic/watch.py @/config >watched &
-    check "watch.py prints the file" eventually holds watched one
-    write config two
-    check "  and a change" eventually holds watched $'one\ntwo'
-    write new three && on_host 0 mv "$a"/{new,config}
-    check "  and a replacement" eventually holds watched $'one\ntwo\nthree'
-else
-    leave_out "python3-pyinotify is not installed"
-fi
+# The newest Python of this machine runs the watcher.
+python=$(compgen -c python3. | grep -x 'python3\.[0-9]*' | sort -V | tail -n 1)
+on_host 1 "$python" "$recipes/basic/watch.py" "$b/config" >watched &
+check "watch.py prints the file with $python" eventually holds watched one
+write config two
+check "  and a change" eventually holds watched $'one\ntwo'
+write new three && on_host 0 mv "$a"/{new,config}
+check "  and a replacement" eventually holds watched $'one\ntwo\nthree'
 finish
