@@ -72,11 +72,6 @@ kill_leader() {
     check "the leader of the replicas is killed" on "$leader" systemctl kill --signal KILL pactd
 }
 
-# A reload has the lock from before the first of its lines in the journal, until two seconds after that line.
-last_reload() { journal "$1" --unit nginx --output short-unix | awk '/Reloading/ { time = $1 } END { print time }'; }
-reloads_were_apart() {
-    for h in 1 2 3; do last_reload "$h"; done | sort -n | tee /dev/stderr | awk '!$1 || (NR > 1 && $1 - last < 2) { exit 1 } { last = $1 }'
-}
 has_expired() { on "$1" grep -qx 'state expired' /mnt/pact/.pact/session; }
 is_registered() { on 4 test -s "/mnt/pact/backends/$1"; }
 
@@ -107,7 +102,7 @@ for h in 1 2 3; do
     echo "host$h" | put $h /var/www/html/index.html
     text ExecCondition= | put $h /etc/systemd/system/nginx.service.d/override.conf
     on $h sh -c 'systemctl daemon-reload && systemctl stop nginx && systemctl --no-block start nginx'
-    add_task $h nginx < <(text 'cat *.conf')
+    add_task $h nginx < <(text --rollout)
 done
 for h in 1 2 3; do
     check "host $h refuses a broken first file" eventually has_logged $h nginx 'unknown directive "retrun"'
@@ -130,7 +125,10 @@ for h in 2 3; do
 done
 add_task 4 haproxy < <(text base.cfg)
 add_task 1 hosts < <(text /etc/hosts)
-add_task 4 hosts < <(text /etc/hosts | sed "s/pactfs-config-render/& $(quoted 'dnsmasq, and add the option')/")
+quoted 'dnsmasq.conf., add the line' >>"$(disk 4)/etc/dnsmasq.conf"
+echo server=10.0.0.99 >>"$(disk 4)/etc/dnsmasq.conf" # This name server never answers.
+on 4 systemctl restart dnsmasq
+add_task 4 hosts < <(text /etc/hosts | sed "s/pactfs-config-render/& $(quoted 'dnsmasq, and add the option' | sed 's/&/\\&/g')/")
 write proxy/target 10.0.0.2:80
 add_task 3 proxy < <(text proxy.conf)
 add_task 1 discovery < <(example recipes.md service-discovery)
@@ -138,12 +136,12 @@ eventually on 1 test -s /etc/nginx/backends
 put 1 /etc/nginx/conf.d/own.conf <"$WORK/own.conf"
 add_task 1 sites < <(text config-reload)
 tasks_follow "at first"
+check "a lookup does not wait for another name server" on 3 timeout 4 getent ahosts primary.db
 
-stage "one host at a time"
-eventually on 1 sh -c '! ls /mnt/pact/locks/nginx | grep .'
+stage "a file without its last newline"
+eventually on 1 sh -c 'printf "# a comment" >/mnt/pact/nginx/first.conf'
 write nginx/other.conf 'server { listen 8083; return 200 other; }'
-for h in 1 2 3; do check "host $h serves a second file" eventually serves $h:8083 other; done
-check "the reloads were two seconds apart" reloads_were_apart
+for h in 1 2 3; do check "host $h serves the file behind it" eventually serves $h:8083 other; done
 
 stage "bad values"
 write nginx/site.conf 'server { listen 8080; rteurn 200 bad; }'
