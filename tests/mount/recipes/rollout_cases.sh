@@ -74,12 +74,12 @@ check "one host has failed, and the others are held" eventually states_are faile
 check "  and one has loaded the file" tried 1 bad-1
 check "  and has its old file back" all_serve slow-1
 check "  and says why" grep -h ' failed 0x.* the health check has failed: bad-1$' op/rollout/hosts/*
-before=$(cat op/rollout/hosts/*)
+cat op/rollout/hosts/* >lines
 for host in a b c; do stop $host KILL && start $host; done
 start new a
 check "a new host is held" eventually grep -qs '^new - held ' op/rollout/hosts/new
 check "  and gets no file" test ! -e at-new/file
-check "restarted hosts have their lines again" eventually eval '[[ $(cat op/rollout/hosts/[abc]) == "$before" ]]'
+check "restarted hosts have their lines again" eventually eval 'cat op/rollout/hosts/[abc] | diff lines -'
 check "  and keep their files" all_serve slow-1
 stop new && on op rm op/rollout/hosts/new
 publish bad-2
