@@ -239,7 +239,7 @@ check "  with the servers there" grep -q '^{"leader":1,' <(PACTFS_SERVERS='' "$P
 check "  after a path" grep -q '^{"path":"/app"' <(ctl ls / --json)
 ctl create /app/data --json
 gives "  but a value is a value" --json ctl get /app/data
-gives "  with an option behind it" '{"data":"--key","size":5}' eval 'ctl set /app/data --key --json >/dev/null; ctl get /app/data --json'
+gives "  with an option behind it" '{"data":"--key","size":5,"version":1}' eval 'ctl set /app/data --key --json >/dev/null; ctl get /app/data --json'
 check "  and one after -- is none" not ctl ls -- --json
 check "COMMAND --help" grep -q '^usage: pactctl' <(ctl ls --help)
 gives "help" "$(ctl --help)" "$PACT_BIN/pactctl" help
@@ -280,12 +280,12 @@ check "a name cannot break a line" grep -qxF '/two words\012and a line' <(ctl ls
 ctl rm '/two words
 and a line'
 ctl create $'/app/\xe9' $'\xff\\xff' >/dev/null
-gives "bytes that are no UTF-8: beside the text, base64" '{"data":"\\xff\\xff","data_base64":"/1x4ZmY=","size":5}' \
+gives "bytes that are no UTF-8: beside the text, base64" '{"data":"\\xff\\xff","data_base64":"/1x4ZmY=","size":5,"version":0}' \
     ctl --json get $'/app/\xe9'
 gives "  of a path, too" '{"path":"/app/\\xe9","path_base64":"L2FwcC/p"' grep -oE '^.*base64":[^,]*' \
     <(ctl --json ls /app)
 ctl set $'/app/\xe9' $'\u00e9\\xff'
-gives "  of UTF-8 none" $'{"data":"\u00e9\\\\xff","size":6}' ctl --json get $'/app/\xe9'
+gives "  of UTF-8 none" $'{"data":"\u00e9\\\\xff","size":6,"version":1}' ctl --json get $'/app/\xe9'
 check "  rm --json" grep -qF '"path_base64":"L2FwcC/p"' <(ctl --json rm $'/app/\xe9')
 printf 'create /from-elsewhere x\r\n' >"$WORK/crlf"
 from_elsewhere() { ctl txn "$WORK/crlf" >/dev/null && ctl get /from-elsewhere | grep -qx x && ctl rm /from-elsewhere; }

@@ -30,7 +30,7 @@ gives "ls" $'/w/dir:\nin\n/w/job-1\n/w/job-2\n/w/two words' ctl ls '/w/*'
 gives "ls -R" $'/w/dir\n/w/dir/in' ctl ls -R '/w/d*'
 gives "ls --json" '"/w/job-1" "/w/job-2"' eval "ctl --json ls '/w/job-?' | grep -o '\"/[^\"]*\"' | xargs printf '\"%s\" ' | sed 's/ \$//'"
 gives "get" '<job-1><job-2>' ctl get '/w/job-[12]'
-gives "get --json" '{"data":"<two words>","size":11,"path":"/w/two words"}' ctl --json get '/*/two*'
+gives "get --json" '{"data":"<two words>","size":11,"version":0,"path":"/w/two words"}' ctl --json get '/*/two*'
 gives "stat" $'/w/job-1\n/w/job-2' sed -n 's/^path  *//p' <(ctl stat '/w/job-*')
 gives "one level only" "pactctl: /*in: no znode matches" ctl get '/*in'
 exits 1 "/w/nope*: no znode matches" ctl rm '/w/nope*'

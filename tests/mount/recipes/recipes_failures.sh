@@ -167,7 +167,7 @@ put queue item
 check "the worker goes on" eventually holds queue.out item
 
 echo "# cron-once and a daemon"
-next_day() { rmdir "$a/$1"/runs/* && sync "$b"; }
+next_day() { sync "$a" && rm -rf "$a/$1"/runs/* "$a/$1"/.[0-9]* && sync "$b"; } # A day ends the marks of runs and of starts.
 daemon='sleep 1000 >/dev/null 2>&1 & echo $! >daemon.pid'
 pactfs-recipes cron-once "$a/nightly" sh -c "$daemon" 2>first.said
 check "the warning has the daemon's pid" grep "process $(<daemon.pid) " first.said
@@ -177,6 +177,7 @@ check "a run of the next day is skipped with status 0" eval 'pactfs-recipes cron
 check "  and with a warning" grep 'no run has begun for a day; end the holder' next.said
 kill "$(<daemon.pid)"
 eventually flock -n "$b/nightly/lock" true
+next_day nightly
 check "the job runs again when the daemon has ended" test "$(pactfs-recipes cron-once "$b/nightly" echo ran 2>&1)" = ran
 check "  so the first warning has only named a risk" grep 'if that process still lives at the next run' first.said
 check "with -o, a daemon gets no warning" test -z "$(pactfs-recipes cron-once -o "$a/free" sh -c "$daemon" 2>&1)"
