@@ -145,6 +145,16 @@ static bool is_operand(const struct command_line *line, const char *word)
            (*line->words[line->options_end] == '/' || word[1] != '-');
 }
 
+static bool takes_as_option(const struct command *command, const char *word)
+{
+    if (!command->has_dashed_operands)
+        return command->options != NULL || command->verbs != NULL;
+    const struct option_row *row = option_at(command->options);
+    while (row != NULL && strcmp(row->names, word) != 0)
+        row = option_at(row + 1);
+    return row != NULL;
+}
+
 /* Sorts words[1], and its value if it has one. Returns the number of those words. */
 static int sort_word(struct command_line *line, char **words)
 {
@@ -156,7 +166,7 @@ static int sort_word(struct command_line *line, char **words)
     bool is_own;
     const int taken = measure_option(command, words, &is_own);
     for (int i = 1; is_own && i <= taken; i++) {
-        if (command->options == NULL && command->verbs == NULL)
+        if (!takes_as_option(command, words[1]))
             add_operand(line, words[i]);
         else
             add_option_word(line, words[i]);
