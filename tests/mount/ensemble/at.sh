@@ -97,7 +97,7 @@ echo fourth >app/config
 echo "# what cannot be shown"
 refused 'before the beginning of the log' app/.pact/at/-400d
 refused 'in the future' app/.pact/at/0xffffffffffff
-refused 'not a zxid, nor a time as -10m' app/.pact/at/yesterday
+refused 'not a zxid, nor a time as -10m' app/.pact/at/sometime
 refused 'the directory was not there' "after/.pact/at/$((zxid - 1))"
 
 echo "# a key to one directory"

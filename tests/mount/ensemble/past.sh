@@ -42,7 +42,7 @@ refused() { # WORDS STATUS ARGUMENT...
     echo "status $code: $text"
     ((code == status)) && [[ $text == *"$words"* ]]
 }
-check "a time that is none is refused" refused 'not a zxid' 2 --at yesterday /app "$WORK/x.tar"
+check "a time that is none is refused" refused 'not a zxid' 2 --at sometime /app "$WORK/x.tar"
 check "what was not there yet is told" refused 'no such znode' 1 --at 0x100000001 /app "$WORK/x.tar"
 
 # A replica rebuilds the past from the nearest snapshot. States from before the oldest snapshot are gone.

@@ -62,12 +62,14 @@ begin_jobs() {
     script linked ": >a/$D/one && ln a/$D/one a/$D/two && exec flock a/$D/two ./work linked"
 }
 
-BYSTANDERS=(reader downgraded unlocked range registered peer neighbour standby daemon earlier)
+BYSTANDERS=(reader downgraded unlocked range split launcher registered peer neighbour standby daemon earlier)
 begin_bystanders() {
     script reader "exec flock -s a/$D/shared ./work reader"
     script downgraded "exec 9>a/$D/downgraded; flock 9 && flock -s 9 && exec ./work downgraded"
     script unlocked "exec 9>a/$D/unlocked; flock 9 && flock -u 9 && exec ./work unlocked"
     python range "lock = open('a/$D/range', 'w'); fcntl.lockf(lock, fcntl.LOCK_EX, 1, 5)"
+    python split "lock = open('a/$D/split', 'w'); fcntl.lockf(lock, fcntl.LOCK_EX); fcntl.lockf(lock, fcntl.LOCK_UN, 1, 5)"
+    script launcher "{ flock 9 && setsid -f ./work handed; } 9>a/$D/handed; exec ./work launcher"
     script registered "mkdir -p a/$D/web/{seq}{owner=\$\$} && exec ./work registered"
     script peer "mkdir a/$D/web/peer{owner=\$\$} && ls a/$D/web && exec ./work peer"
     script beside "./work neighbour & flock a/$D/beside ./work beside; wait"
@@ -76,7 +78,7 @@ begin_bystanders() {
     # An interactive shell takes a lock after it has started a job.
     begin terminal "${AS[@]}" python3 -c 'import pty, sys
 pty.spawn(["bash", "--norc", "-ic", sys.argv[1]])' "./work earlier & exec 9>a/$D/terminal; flock 9; ./work terminal; :"
-    for name in neighbour daemon earlier; do eventually test -s pids/$name || fail "$name does not start"; done
+    for name in neighbour daemon earlier handed; do eventually test -s pids/$name || fail "$name does not start"; done
 }
 
 check_loss() { # WHEN [COMMAND...]
@@ -85,7 +87,7 @@ check_loss() { # WHEN [COMMAND...]
     begin_bystanders
     "${@:2}" || fail "$1: ${*:2} has failed"
     lose_session
-    for name in "${JOBS[@]}" beside deploy terminal; do check "$1: the job '$name' ends" eventually has_ended "$name"; done
+    for name in "${JOBS[@]}" beside deploy terminal handed; do check "$1: the job '$name' ends" eventually has_ended "$name"; done
     check "$1: a script does not go on to its next command" test ! -e pids/went-on
     for name in "${BYSTANDERS[@]}"; do check "$1: '$name' lives on" is_unharmed "$name"; done
     end_all
