@@ -68,7 +68,7 @@ static void note_buffer(struct fields *to, const struct pending_version *buffer)
     NOTE(to, buffer->thread);
     NOTE(to, buffer->by_open);
     NOTE(to, buffer->precedes_loss);
-    NOTE(to, buffer->lacks_write);
+    NOTE(to, buffer->write_error);
     NOTE(to, buffer->changes);
     NOTE(to, buffer->mapped);
     NOTE(to, buffer->timer.due_ms);
@@ -164,7 +164,7 @@ struct saved_open_file {
         struct data *kept;
         int32_t shown_to;
         enum progress before_fstat;
-        bool is_interrupted;
+        int write_error;
     } descriptors[FDS];
 };
 
@@ -184,7 +184,7 @@ static void save_open_file(const struct written_file *file, struct saved_open_fi
         to->descriptors[i].kept = data_ref(written_export_descriptor(descriptor, &to->descriptors[i].record));
         to->descriptors[i].shown_to = written_export_shown(descriptor);
         to->descriptors[i].before_fstat = written_export_fstat(descriptor);
-        to->descriptors[i].is_interrupted = written_export_interrupted(descriptor);
+        to->descriptors[i].write_error = written_export_interrupted(descriptor);
     }
 }
 
@@ -199,8 +199,8 @@ static void restore_open_file(struct file *file, const struct saved_open_file *f
                                                    &from->descriptors[i].record, from->descriptors[i].kept);
         written_import_shown(fd->descriptor, from->descriptors[i].shown_to);
         written_import_fstat(fd->descriptor, from->descriptors[i].before_fstat);
-        if (from->descriptors[i].is_interrupted)
-            written_interrupted(fd->descriptor);
+        if (from->descriptors[i].write_error)
+            written_interrupted(fd->descriptor, from->descriptors[i].write_error);
         data_unref(from->descriptors[i].kept);
     }
     for (size_t i = 0; i < CARRIED_CONTENTS; i++)

@@ -397,7 +397,7 @@ static struct descriptor *open_interrupted(void)
 {
     struct descriptor *fd = open_emptied(PARENT);
     world_put(fd, PARENT, 0, "half");
-    written_interrupted(fd);
+    written_interrupted(fd, ERR_INTERRUPTED);
     return fd;
 }
 
@@ -408,6 +408,16 @@ static void a_rewrite_without_its_last_write_fails_its_close(void **)
     assert_false(world_close_by(fd, PARENT, false)->waits);
     assert_int_equal(written_flushed(machine, fd, &pages), ERR_IO);
     assert_true(world.loss_count == 1 && !machine->versions);
+    assert_committed("........");
+}
+
+static void the_close_of_a_refused_rewrite_names_the_cause(void **)
+{
+    enum pages_fate pages;
+    struct descriptor *fd = open_emptied(PARENT);
+    written_interrupted(fd, ERR_QUOTA);
+    assert_false(world_close_by(fd, PARENT, false)->waits);
+    assert_int_equal(written_flushed(machine, fd, &pages), ERR_QUOTA);
     assert_committed("........");
 }
 
@@ -440,7 +450,7 @@ static void a_failed_write_drops_no_change_in_place_and_no_new_file(void **)
 {
     struct descriptor *fd = open_fd(PARENT, WRITE);
     world_put(fd, PARENT, 0, "new");
-    written_interrupted(fd);
+    written_interrupted(fd, ERR_INTERRUPTED);
     assert_kill_commits(fd, "new.....");
     world_make_unborn(the_file);
     world_tell_tree(the_file);
@@ -742,6 +752,7 @@ int main(void)
         CASE(a_commit_does_not_repeat_a_mode_that_was_sent_ahead),
         CASE(an_outage_puts_a_commit_off_unless_a_close_waits),
         CASE(a_rewrite_without_its_last_write_fails_its_close),
+        CASE(the_close_of_a_refused_rewrite_names_the_cause),
         CASE(a_repeated_write_completes_a_rewrite),
         CASE(a_rename_does_not_publish_an_incomplete_rewrite),
         CASE(a_failed_write_drops_no_change_in_place_and_no_new_file),

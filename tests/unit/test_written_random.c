@@ -149,7 +149,7 @@ static void write_any(struct descriptor *descriptor, const struct actor *actor)
     } else if (kind < 18 && call) {
         world_append(descriptor, actor->family.pids[0], "+");
     } else if (kind < 19) {
-        written_interrupted(descriptor);
+        written_interrupted(descriptor, ERR_INTERRUPTED);
     } else {
         assert_int_equal(written_resize(machine, descriptor, actor, LIMIT_FILE_BYTES + 1), ERR_TOO_BIG);
         written_refused(machine, descriptor, ERR_TOO_BIG);

@@ -73,7 +73,7 @@ void pending_fail_incomplete(struct written *written, const struct written_file 
 {
     struct pending_version *buffer = file ? pending_buffer(file) : NULL;
     if (pending_is_incomplete(buffer))
-        pending_fail(written, buffer, ERR_IO);
+        pending_fail(written, buffer, buffer->write_error);
 }
 
 void descriptor_lose_worker(struct written *written, struct descriptor *descriptor)
