@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "proto/base/number.h"
@@ -78,12 +79,13 @@ static uint32_t choose_sleep_us(void)
     return least_us + random_below(least_us);
 }
 
-/* On a busy machine, a sleep lasts much longer than it should, so the real time counts. */
+/* The C library never makes this system call, so a trace shows which sleeps are delays. On a busy machine, a sleep
+ * lasts much longer than it should, so the real time counts. */
 static void sleep_and_count(uint32_t us)
 {
     const int error = errno;
     const uint64_t began_ns = clock_ns();
-    nanosleep(&(struct timespec){.tv_nsec = (long)us * 1000}, NULL);
+    syscall(SYS_nanosleep, &(struct timespec){.tv_nsec = (long)us * 1000}, NULL);
     atomic_fetch_add_explicit(&slept_us, (uint32_t)((clock_ns() - began_ns) / 1000), memory_order_relaxed);
     errno = error;
 }
