@@ -9,8 +9,9 @@
 . "$(dirname "$0")/../support/separate_hosts.common"
 # shellcheck source=tests/mount/support/curator.common
 . "$(dirname "$0")/../support/curator.common"
+# shellcheck source=tests/mount/locks/languages.common
+. "$(dirname "$0")/languages.common"
 here=$(realpath "$(dirname "$0")")
-examples=$here/../../../examples/basic
 cd "$WORK" || exit 1
 
 # job QUEUE NAME fails once the queue has been stopped.
@@ -20,15 +21,6 @@ flock -n 8 || echo "$2" >>"$1.overlaps"
 sleep 0.02
 echo "$2" >>"$1.jobs"
 [ ! -e "$1.stop" ]
-END
-cat >with_lock.py <<'END'
-import subprocess, sys
-sys.path.insert(0, sys.argv[1])
-from fair_lock import fair_lock
-while True:
-    with fair_lock(sys.argv[2]):
-        if subprocess.call(sys.argv[3:]):
-            break
 END
 cat >with_kazoo.py <<'END'
 import subprocess, sys
@@ -48,22 +40,7 @@ lock=\$1 me=\$(cat /proc/sys/kernel/random/uuid) && shift
 mkdir "\$lock/$name" && flock "\$lock/\$me"*/.pact/turn "\$@"
 END
 "$here/fair_script" >manual
-# In Java and Go, the job takes the place of the line that prints.
-sed 's/System.out.println(.*/status = new ProcessBuilder(java.util.List.of(args).subList(1, args.length)).inheritIO().start().waitFor();/
-    s/^public class .*/& static int status;/; s/^        }$/& System.exit(status);/' "$examples/FairLock.java" >FairLock.java
-sed 's/fmt.Println(.*/defer check("job", exec.Command(os.Args[2], os.Args[3:]...).Run())/; s,"os"$,&; "os/exec",' \
-    "$examples/fair_lock.go" >fair_lock.go
-call=$(grep -o "spawnSync('flock'[^\`]*" "$here/../../../docs/locks.md") || fail "the page has no call for Node"
-cat >with_lock.js <<END
-const fs = require('fs'), {spawnSync} = require('child_process'), [directory, command, ...words] = process.argv.slice(2);
-for (let status = 0; status === 0;) {
-    const me = '-' + require('crypto').randomUUID();
-    fs.mkdirSync(directory + '/{seq}{owner=' + process.pid + '}' + me);
-    const fd = fs.openSync(directory + '/' + fs.readdirSync(directory).find(name => name.endsWith(me)) + '/.pact/turn');
-    status = $call.status || spawnSync(command, words).status;
-    fs.closeSync(fd);
-}
-END
+prepare_languages
 AGAIN=(sh -c 'while "$@"; do :; done' sh)
 
 zookeeper=127.0.0.1:$(free_ports 1)
@@ -90,31 +67,27 @@ judge() {
     contenders=()
 }
 contend_by_turn() {
-    contend a shell "${AGAIN[@]}" "$examples/fair-lock" "$WORK/a/$queue"
-    contend b python /usr/bin/python3 -B with_lock.py "$examples" "$WORK/b/$queue"
+    contend a shell "${AGAIN[@]}" "$EXAMPLES/fair-lock" "$WORK/a/$queue"
+    contend b python /usr/bin/python3 -B with_lock.py "$EXAMPLES" "$WORK/b/$queue"
 }
 
 queue=languages
-java=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
-go=(env -u GOROOT GOCACHE="$WORK/go-cache" GOPATH="$WORK/go" GOFLAGS= GOENV=off go)
 holds_lock() { [[ $(on a "$@" "$WORK/a/new/$RANDOM") == 'I hold the lock' ]]; }
 reports_loss() { # TEXT PROGRAM...
     local said
     ! said=$(on a "${@:2}" "$WORK/a/lost" sh -c 'rmdir "$0"/0*' "$WORK/a/lost" 2>&1) && grep "$1" <<<"$said"
 }
-if installed javac; then
-    check "FairLock.java holds the lock" holds_lock "${java[@]}" "$examples/FairLock.java"
-    check "  and compiles with a job" javac -Xlint:all -Werror FairLock.java
-    check "  and reports a lost lock" reports_loss 'Stale file handle' "${java[@]}" -cp . FairLock
+if [[ -e FairLock.class ]]; then
+    check "FairLock.java holds the lock" holds_lock "${JAVA[@]}" "$EXAMPLES/FairLock.java"
+    check "  and reports a lost lock" reports_loss 'Stale file handle' "${JAVA[@]}" -cp . FairLock
 fi
-if installed go; then
-    check "fair_lock.go holds the lock" holds_lock "${go[@]}" run "$examples/fair_lock.go"
-    check "  and compiles with a job" "${go[@]}" build fair_lock.go
+if [[ -e fair_lock ]]; then
+    check "fair_lock.go holds the lock" holds_lock "${GO[@]}" run "$EXAMPLES/fair_lock.go"
     check "  and reports a lost lock" reports_loss 'the lock may have been lost' ./fair_lock
 fi
 contend_by_turn
 contend b manual "${AGAIN[@]}" sh manual "$WORK/b/$queue"
-[[ ! -e FairLock.class ]] || contend a java "${AGAIN[@]}" "${java[@]}" -cp . FairLock "$WORK/a/$queue"
+[[ ! -e FairLock.class ]] || contend a java "${AGAIN[@]}" "${JAVA[@]}" -cp . FairLock "$WORK/a/$queue"
 [[ ! -e fair_lock ]] || contend b go "${AGAIN[@]}" ./fair_lock "$WORK/b/$queue"
 ! installed node || contend a node node with_lock.js "$WORK/a/$queue"
 judge
