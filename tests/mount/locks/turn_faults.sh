@@ -182,7 +182,7 @@ else
 fi
 
 echo "# a lost session"
-boot_far_host c -o session_timeout=6s,outage_wait=2s
+boot_far_host c -o session_timeout=6s,outage_wait=2s,lost=none
 for name in opener waiter idle bystander writer; do actor $name c; done
 does writer 'join_to_write("written") or lockf()'
 does opener 'hold("lost")'
@@ -210,7 +210,7 @@ check "so can a new child of a fenced process" gets successor OK 'hold("lost") o
 for name in heir waiter successor idle writer; do signal_actor $name KILL; done
 
 echo "# a session that is lost after the opener has ended, and the worker has been replaced"
-boot_host d -o session_timeout=6s
+boot_host d -o session_timeout=6s,lost=none
 for row in 'turn hold("orphan")' 'file take("file", os.O_CREAT) or lock()'; do
     read -r kind call <<<"$row"
     actor "$kind-opener" d
@@ -234,7 +234,7 @@ does survivor 'hold("killed")'
 kill -KILL "$(supervisor_on d)"
 wait "${MOUNT_PIDS[$WORK/d]}" 2>/dev/null
 on d umount -l "$WORK/d"
-mount_on d -o session_timeout=6s
+mount_on d -o session_timeout=6s,lost=none
 check "its restart frees the lock" gets b1 OK 'hold("killed")'
 check "  and fences the holder" gets survivor ESTALE 'change()'
 
