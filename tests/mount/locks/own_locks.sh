@@ -31,7 +31,7 @@ restart_replica() { stop_pactd && start_pactd; }
 kill_worker() { kill -9 "$(pgrep -n -P "$(mount_pid "$a")")"; }
 
 start_pactd
-start_mount "$a" -o session_timeout=300s
+start_mount "$a" -o session_timeout=300s,lost=none
 new_host b
 mount_on b -o session_timeout=300s
 disturbances=(restart_replica reload_mounts)

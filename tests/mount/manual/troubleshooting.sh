@@ -15,7 +15,7 @@ mount -t tmpfs -o size=48m none "$WORK/data-3" && MOUNT_PIDS[$WORK/data-3]='' # 
 start_ensemble 3 --log-level warn --log-level info
 eventually all_follow || fail "the ensemble does not begin"
 logs_quote "$log" 'is given twice'
-start_mount "$m" -o session_timeout=9s,session_timeout=4s,commit=1h,noatime,atime
+start_mount "$m" -o session_timeout=9s,session_timeout=4s,commit=1h,noatime,atime,lost=none
 logs_quote "$m.log" 'only the last one counts'
 logs_quote "$m.log" 'is given too'
 cd "$m" || exit

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/recipes.common"
 cd "$WORK" || exit 1
 remount "$a" session_timeout=8s
-remount "$b" session_timeout=8s
+remount "$b" session_timeout=8s,lost=none
 remount "$c" session_timeout=120s
 has_expired() { grep -qx 'state expired' "$1/.pact/session"; }
 lacks() { ! grep -q "# $1" "${@:2}"; }

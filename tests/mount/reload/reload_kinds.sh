@@ -57,7 +57,7 @@ kill "${MOUNT_PIDS[$A]}"
 check "SIGTERM still unmounts" eventually not grep " $A " /proc/self/mountinfo
 
 echo "# a fence"
-mount_installed "$A" "$SERVERS" # The end of a session takes its timeout.
+mount_installed "$A" "$SERVERS" -o lost=none # The end of a session takes its timeout.
 mkfifo "$WORK/go"
 setsid flock "$A/lock" sh -c 'read -r _ <"$0/go"; mkdir "$0/a/fenced"' "$WORK" 2>"$WORK/fenced" &
 holder=$!

@@ -72,7 +72,7 @@ end_process "$first"
 end_process "$NEW"
 
 echo "# fences"
-take_over
+take_over -o lost=none
 # shellcheck disable=SC2016  # The holder expands its own variables.
 setsid flock "$A/lock" sh -c 'read -r _ <"$0"; mkdir "$1/fenced"' "$WORK/go" "$A" 2>"$WORK/fenced" &
 holder=$!
