@@ -33,9 +33,9 @@ finish_winner() {
 finds() { # NAME
     cat "$b/$1" >"$WORK/read" &
     local reader=$!
-    eventually waits_or_has_exited $reader
+    eventually waits_or_has_exited "$reader"
     finish_winner
-    wait $reader && [[ $(<"$WORK/read") == winner ]]
+    wait "$reader" && [[ $(<"$WORK/read") == winner ]]
 }
 
 KEYS=$WORK/keys

@@ -57,7 +57,7 @@ for ((round = 0; round < ${#LANGUAGES[@]} || $(wc -l <turns) < turns; round++));
         eventually test -s lingers || fail "${LANGUAGES[round % ${#LANGUAGES[@]}]} gets no turn: $(tail contenders.log)"
         read -r host pid <lingers
         "$trouble" "$host" "$pid"
-        [[ $trouble == cut_off ]] && ((++cuts)) || ((++kills))
+        if [[ $trouble == cut_off ]]; then ((++cuts)); else ((++kills)); fi
         [[ ! -e overlaps ]] || break 2
         eventually has_turns $(($(wc -l <turns) + $(limit 20 4))) || fail "the queue stands still"
     done
