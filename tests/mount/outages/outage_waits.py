@@ -345,7 +345,8 @@ def two_outages():
         await_session('in_flight', 0)
         cut_link()
         time.sleep(EXPECTATION_S)
-    assert comes_true(lambda: int(session('in_flight')) == sum(map(Call.waits, calls)))
+    # A call that the cut has met after its open can have two requests without an answer.
+    assert comes_true(lambda: int(session('in_flight')) >= sum(map(Call.waits, calls)))
     replace('unrelated')
     restore_link()
     assert_done(calls)
