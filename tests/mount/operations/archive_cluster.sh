@@ -56,9 +56,9 @@ for h in 1 2 3; do
 done
 check "the archive makes a cluster" found_cluster || finish
 typed() { on "$1" bash -ec "$(example "$2" "$3" | sed -n 's/^\$ //p')" </dev/null; } # H PAGE TEXT
-check "a lock is taken by mkdir" typed 2 locks.md 'I hold the lock'
-check "the recipe takes that lock" typed 3 locks.md pactfs-queue-lock
-check "a stuck lock is freed" typed 2 recovery.md ephemeralOwner
+check "a lock is taken by mkdir" on 2 sh -c "$("$(dirname "$0")/../locks/fair_script")" sh /mnt/pact/locks/backup true
+check "the recipe takes that lock" typed 3 locks.md 'backup ls'
+check "a stuck lock is freed" typed 2 recovery.md 'mkdir /mnt/pact/lock;'
 check "its entry is gone" on 1 sh -c 'sync /mnt/pact && rmdir /mnt/pact/lock'
 check "the backup unit works" on 1 systemctl start pactfs-backup.service
 on 1 mkdir /mnt/pact/regretted
