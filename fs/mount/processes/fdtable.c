@@ -316,12 +316,12 @@ static uint64_t field(const char *text, const char *name, int base)
 
 bool fdtable_info(struct fdtable *table, int fd, struct fdinfo *info)
 {
-    char text[256];
+    char text[4096];
     const int file = find_info(table, fd);
     const ssize_t len = file < 0 ? 0 : pread(file, text, sizeof text - 1, 0);
     text[len > 0 ? len : 0] = 0;
     *info = (struct fdinfo){field(text, "pos:", 10), field(text, "\nino:", 10), (int64_t)field(text, "flags:", 8),
-                            (int64_t)field(text, "mnt_id:", 10)};
+                            (int64_t)field(text, "mnt_id:", 10), strstr(text, ": LEASE ") != NULL};
     return len > 0;
 }
 

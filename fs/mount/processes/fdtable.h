@@ -56,6 +56,7 @@ int fdtable_reserved(struct fdtable *table, int *lowest);
 struct fdinfo {
     uint64_t position, ino; /* Before Linux 5.14, `ino` is 0. */
     int64_t flags, mount_id;
+    bool has_lease; /* It has a lease of fcntl(2). Behind some dozens of locks, that is missed. */
 };
 /* Reads a descriptor's entry in /proc/PID/fdinfo. Returns false if there is no such descriptor. The kernel prints the
  * whole set of an epoll or inotify descriptor for that. */
