@@ -79,41 +79,43 @@ check "returns, also while another host writes to the file" truncates "$a" dirty
 check "and with commit=0" truncates "$WORK/through" dirty-through
 stop_mount "$WORK/through"
 
-echo "# two programs, and a commit under way"
 stop_reloads # From here on, the cases stop the replica.
-check "that closes what another's commit carries waits for it" python3 -c 'import mmap, os, select, signal, subprocess, sys, time
-path, pactd = sys.argv[1], int(sys.argv[2])
-one = os.open(path, os.O_RDWR | os.O_CREAT)
+start_mount "$WORK/c" -o commit=1h
+
+echo "# two programs, and a commit under way"
+check "that closes what another's commit carries waits for it" python3 -c 'import mmap, os, select, signal, subprocess, sys, threading
+mount, pactd = sys.argv[1], int(sys.argv[2])
+os.mkdir(f"{mount}/names")
+one = os.open(f"{mount}/closed", os.O_RDWR | os.O_CREAT)
 os.ftruncate(one, 4096)
+os.fsync(one)
 memory = mmap.mmap(one, 4096)
 assert memory[0] == 0
+os.pwrite(one, b"1", 0)
 other = subprocess.Popen([sys.executable, "-c", """import os, sys
 two = os.open(sys.argv[1], os.O_RDWR)
-print("open", flush=True)
-sys.stdin.readline()
 os.pwrite(two, b"2", 1)
 print("written", flush=True)
 sys.stdin.readline()
 os.close(two)
-print("closed", flush=True)""", path], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-assert other.stdout.readline() == b"open\n"
+print("closed", flush=True)""", f"{mount}/closed"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+assert other.stdout.readline() == b"written\n"
+committer = threading.Thread(target=os.mkdir, args=[f"{mount}/names/done"]) # Unlike an fsync, this does not lock the file.
 os.kill(pactd, signal.SIGSTOP)
 try:
-    os.pwrite(one, b"1", 0)
-    other.stdin.write(b"\n")
-    assert other.stdout.readline() == b"written\n"
-    time.sleep(1.5) # Writes are committed each second, and no event shows when the commit is sent.
+    committer.start()
+    while committer.is_alive() and "in_flight 0\n" in open(f"{mount}/.pact/session").read():
+        pass
     other.stdin.write(b"\n")
     early = select.select([other.stdout], [], [], 0.3)[0]
 finally:
     os.kill(pactd, signal.SIGCONT)
 assert not early, "it is closed, and not committed"
-assert other.stdout.readline() == b"closed\n" and other.wait() == 0' "$a/closed" "$PACTD_PID"
+assert other.stdout.readline() == b"closed\n" and other.wait() == 0' "$WORK/c" "$PACTD_PID"
 sync "$b"
 check "and it is there for all" test "$(head -c 2 "$b/closed")" == 12
 
 echo "# what is written and not committed yet, for an hour"
-start_mount "$WORK/c" -o commit=1h
 c=$WORK/c
 check "through two descriptors of one process is one file to it, mapped or not" python3 -c 'import mmap, os, sys
 path = sys.argv[1]
