@@ -200,7 +200,7 @@ static void changes_move_to_another_base(void **unused)
     char seen[16] = "";
     (void)unused;
     assert_int_equal(stage_write(&stage, before, 2, "XY", 2), ERR_OK);
-    stage_rebase(&stage, after);
+    stage_rebase(&stage, before, after);
     stage_check(&stage);
     data_read(stage.view, 0, seen, sizeof seen);
     assert_string_equal(seen, "abXYefghijkl");

@@ -200,8 +200,35 @@ void stage_apply(const struct stage *stage, struct data **data)
     free(edits);
 }
 
-void stage_rebase(struct stage *stage, struct data *base)
+/* Gives the view the bytes of `base` where the writer has left those of `old_base`, in at most a block. */
+static void merge_piece(struct stage *stage, const struct data *old_base, struct data *base, struct range piece)
 {
+    uint8_t own[LIMIT_BLOCK_BYTES], old[LIMIT_BLOCK_BYTES] = {0}, new[LIMIT_BLOCK_BYTES] = {0};
+    const size_t len = (size_t)(piece.end - piece.offset);
+    data_read(old_base, piece.offset, old, len);
+    data_read(base, piece.offset, new, len);
+    if (!memcmp(old, new, len))
+        return;
+    data_read(stage->view, piece.offset, own, len);
+    for (size_t i = 0; i < len; i++)
+        own[i] = own[i] == old[i] ? new[i] : own[i];
+    const int code = view_edit(stage, base, &(struct edit){EDIT_PUT, piece.offset, {own, len}});
+    assert(code == ERR_OK);
+}
+
+static void merge_ranges(struct stage *stage, const struct data *old_base, struct data *base)
+{
+    for (const struct range *range = stage->ranges; range < stage->ranges + stage->count; range++) {
+        const uint64_t end = stage->truncated ? number_min(range->end, stage->low) : range->end;
+        for (uint64_t at = range->offset; at < end; at += LIMIT_BLOCK_BYTES)
+            merge_piece(stage, old_base, base, (struct range){at, number_min(at + LIMIT_BLOCK_BYTES, end)});
+    }
+}
+
+void stage_rebase(struct stage *stage, const struct data *old_base, struct data *base)
+{
+    if (stage->is_coarse && !data_is_absent(old_base) && !data_is_absent(base))
+        merge_ranges(stage, old_base, base);
     struct data *view = data_ref(base);
     stage_apply(stage, &view);
     data_unref(stage->view);

@@ -4,6 +4,10 @@
  * changes) and a note of which parts are the writer's. A commit carries only those, and apply puts them on what is
  * current then: two writers of different parts do not undo each other.
  *
+ * A mapping can change more separate bytes than a commit has edits. The ranges of a *coarse* stage include the bytes
+ * between such changes, so only the bytes that differ from the base are the writer's. Its edits are right only on top
+ * of that base.
+ *
  * Invariants, of which stage_check asserts the first two:
  * 1. ranges are sorted, not empty, do not touch, and lie within the view;
  * 2. bytes is the sum of their lengths;
@@ -31,7 +35,7 @@ struct stage {
     struct range *ranges;
     size_t count, capacity;
     uint64_t bytes;
-    bool truncated;
+    bool truncated, is_coarse;
     uint64_t low;
     uint64_t least; /* Unless it is truncated, the file has at least this size after the commit. */
 };
@@ -59,8 +63,8 @@ void stage_copy(const struct stage *stage, struct stage *to);
 /* Replaces *data by the file as a commit of the stage would leave it, and releases the old reference. */
 void stage_apply(const struct stage *stage, struct data **data);
 
-/* Makes the view that of the same changes on another version of the file. */
-void stage_rebase(struct stage *stage, struct data *base);
+/* Makes the view that of the same changes on another version of the file. It has rested on `old_base` so far. */
+void stage_rebase(struct stage *stage, const struct data *old_base, struct data *base);
 
 /* Forgets everything and frees it; the stage can be used again. */
 void stage_clear(struct stage *stage);

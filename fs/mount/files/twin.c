@@ -8,8 +8,8 @@
 #include "proto/base/number.h"
 
 enum {
-    /* Beyond this number of ranges in the buffer, neighbouring runs are joined. One msync(2) would otherwise need many
-     * commits. */
+    /* Beyond this number of ranges in the buffer, neighbouring runs are joined into a coarse stage (stage.h). One
+     * msync(2) would otherwise need many commits. */
     EXACT_RANGES = STAGE_RANGES / 2,
     COMPARED_BYTES = 64,
 };
@@ -145,9 +145,11 @@ int twin_write(struct twin *twin, struct written *written, struct descriptor *de
     size_t count, gap = 1;
     while ((count = find_runs(before, pages, gap, runs, max_count)) > max_count)
         gap *= 4;
+    struct actor writer = *actor;
+    writer.is_coarse = gap > 1;
     int code = ERR_OK;
     for (const struct range *run = runs; run < runs + count && code == ERR_OK; run++)
-        code = write_run(written, descriptor, actor, offset + run->offset, before + run->offset,
+        code = write_run(written, descriptor, &writer, offset + run->offset, before + run->offset,
                          (struct bytes){(const uint8_t *)pages.at + run->offset, (size_t)(run->end - run->offset)});
     free(before);
     if (code != ERR_OK || !count || !twin->is_known)

@@ -17,6 +17,7 @@ struct twin {
     bool is_known;      /* If `pages` is not known, each written page is taken whole. */
     bool is_behind;     /* The kernel's pages may lack a write(2), or have bytes that were lost. */
     bool is_private;    /* The pages have this host's own copy of a database's index, so fills come from `pages`. */
+    bool is_in_doubt;   /* The kernel may have pages of an older content, whose stores cannot be found. */
     struct twin *prev, *next;
 };
 

@@ -262,6 +262,39 @@ def neighbours_in_buffer():
     neighbours(lambda process, fd: process(os.close, process(os.dup, fd)))
 
 
+def many_neighbours_in_buffer():
+    """One commit has fewer edits than these stores have runs."""
+    scene = Scene()
+    process, fd = scene.mapper()
+    process(store, 0, b'a.' * (PAGE // 2))
+    process(os.close, process(os.dup, fd))
+    scene.write_there(1, b'b')
+    process(os.fsync, fd)
+    scene.expect_there(b'aba.a.')
+
+
+def store_every_other_byte(fd, first, rounds):
+    for value in range(rounds):
+        VIEWS[0][first::2] = bytes([value]) * (len(VIEWS[0]) // 2)
+        os.fsync(fd)
+
+
+def many_neighbours_at_once():
+    """Each host's commit is under way when the other's arrives."""
+    scene = Scene()
+    processes = []
+    for directory in scene.here, scene.there:
+        process = Process()
+        processes.append((process, process(os.open, f'{directory}/data', O_RDWR)))
+        process(map_file, processes[-1][1])
+    for rounds in range(1, 9):
+        for first, (process, fd) in enumerate(processes):
+            process.begin(store_every_other_byte, fd, first, rounds)
+        for process, _ in processes:
+            process.result()
+        scene.expect_there(bytes([rounds - 1]) * PAGE)
+
+
 def neighbours_after_truncation():
     scene = Scene(100)
     process, fd = scene.mapper()
@@ -338,6 +371,17 @@ def read_into_mapping():
         scene.expect_there(b'.' * (2 << 20), str(number))
 
 
+def lease_stays():
+    """An open of the file would break the lease, and SIGIO would end the process."""
+    scene = Scene()
+    process, fd = scene.mapper()
+    process(store, 0, b'new')
+    wait_until('no event has the file open', lambda: calls.outcome(process, fcntl.fcntl, fd, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0)
+    process(os.mkdir, f'{scene.here}/done')
+    scene.expect_there(b'new.')
+    expect('the lease', process(fcntl.fcntl, fd, fcntl.F_GETLEASE), fcntl.F_WRLCK)
+
+
 def stranger_does_not_wait():
     """The mount gets the stores by an open of the file."""
     scene, in_open = Scene(), 0x20
@@ -368,6 +412,27 @@ def death():
         wait_until('the worker ends', lambda: not os.path.exists(f'/proc/{worker}'))
         calls.catch_up(MOUNT)
     neighbours(kill_worker)
+
+
+def change_between_workers():
+    """The next worker cannot tell the stores from the bytes that the other host has replaced."""
+    scene, supervisor = Scene(), int(os.environ['SUPERVISOR'])
+    process, fd = scene.mapper()
+    process(store, 0, b'a.a')
+    there = os.open(f'{scene.there}/data', O_RDWR)
+    os.kill(supervisor, signal.SIGSTOP)
+    try:
+        os.kill(int(os.environ['WORKER']), signal.SIGKILL)
+        os.pwrite(there, b'b', 1)
+        os.close(there)
+    finally:
+        os.kill(supervisor, signal.SIGCONT)
+    calls.catch_up(MOUNT)
+    expect('the fsync', calls.outcome(process, os.fsync, fd), 'EIO')
+    scene.expect_there(b'.b..')
+    process.exit()
+    process, _ = scene.mapper()
+    scene.store_and_unlock(process, process)
 
 
 def closed_mount_point():
@@ -423,8 +488,9 @@ def held_pages():
 
 
 ORDINARY = (own_lock, other_lock, names, unnamed_file, turn, transaction, relatives, daemon, stranger_under_lock_of_file, page_of_reader,
-            name_like_an_index, hard_link, renamed_by_other_host, neighbours, neighbours_in_buffer,
-            neighbours_after_truncation, old_value, one_commit, pages_stay, read_into_mapping, stranger_does_not_wait)
+            name_like_an_index, hard_link, renamed_by_other_host, neighbours, neighbours_in_buffer, many_neighbours_in_buffer,
+            many_neighbours_at_once, neighbours_after_truncation, old_value, one_commit, pages_stay, read_into_mapping, lease_stays,
+            stranger_does_not_wait)
 
 
 def main():

@@ -24,6 +24,8 @@ check "on root's mount" play "$a" "$b"
 check "a page that was filled before a reload undoes nothing" play "$a" "$b" reload
 if needs resent_calls; then
     WORKER=$(worker_of "$(mount_pid "$a")") check "nor does one from before a worker's death" play "$a" "$b" death
+    SUPERVISOR=$(mount_pid "$a") WORKER=$(worker_of "$(mount_pid "$a")") \
+        check "  and it is refused if another host has changed the file before the next worker" play "$a" "$b" change_between_workers
 fi
 stop_mount "$a"
 
@@ -42,7 +44,7 @@ WITHIN=(unshare --pid --fork --kill-child --mount-proc --propagation unchanged)
 mount --make-shared "$(findmnt -no TARGET -T "$WORK" | tail -n 1)"
 start_mount "$a" -o "$PATIENT,commit=1h"
 WITHIN=()
-WITHOUT='turn one_commit stranger_does_not_wait' check "for hidden callers" play "$a" "$b"
+WITHOUT='turn one_commit lease_stays stranger_does_not_wait' check "for hidden callers" play "$a" "$b"
 stop_mount "$a"
 
 # The user needs the program, the key, and a /dev/fuse with udev's usual mode.
