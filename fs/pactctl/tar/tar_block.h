@@ -1,7 +1,6 @@
 /* tar_block.h - the layout of a tar archive, for the files that write and parse it.
  *
- * libarchive does not fit here. Its tar format converts names between character sets and normalises Unicode,
- * whereas a name here is any bytes. */
+ * libarchive only decompresses. Its tar format cannot read the `comment` records that exports contain (tar.h). */
 #ifndef PACT_TAR_BLOCK_H
 #define PACT_TAR_BLOCK_H
 

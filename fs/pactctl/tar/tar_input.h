@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define TAR_ENDLESS "more than 256 MiB of padding follow its end"
+
 struct tar_input;
 
 /* "-" is standard input. Never NULL: an input that cannot be opened has an error, and no bytes. */

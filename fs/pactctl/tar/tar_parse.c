@@ -1,7 +1,6 @@
 /* Each static function that returns a text returns what is wrong, or NULL. */
 #include "fs/pactctl/tar/tar_parse.h"
 
-#include "fs/pactctl/tar/layer.h"
 #include "fs/pactctl/tar/tar_pax.h"
 #include "proto/base/memory.h"
 

@@ -9,7 +9,7 @@
 new_root build sid
 add_sources build
 # shellcheck disable=SC2016  # The root's shell expands what it is given.
-check "the programs are built" inside build 'examples/packages libcmocka-dev libarchive-dev python3 perl iproute2 procps
+check "the programs are built" inside build 'examples/packages libcmocka-dev python3 perl iproute2 procps
     cmake --preset default; cmake --build --preset default -j "$(nproc)" --target mount_programs' || finish
 echo "# libfuse $(inside build 'pkg-config --modversion fuse3')"
 check "the mounts pass their tests" inside build 'ctest --preset ci -j2 --output-on-failure --no-tests=error \

@@ -33,7 +33,7 @@ check "the quickstart does not begin to build" not said 'the build begins'
 
 ln -s /bin/false "$WORK/bin/dnf"
 quickstart
-check "with dnf, the last line has Fedora's names" said '^packages: .* dnf install fuse3-devel .* xz-devel .* inotify-tools$'
+check "with dnf, the last line has Fedora's names" said '^packages: .* dnf install fuse3-devel .* libarchive-devel .* inotify-tools$'
 
 ln -s /bin/true "$WORK/bin/inotifywait"
 unset PKG_CONFIG_LIBDIR

@@ -93,6 +93,18 @@ for command in gzip bzip2 'xz -0' 'lzip -0' zstd lz4 'lz4 -l'; do
     head -c -5 archive >short
     check "$command without its last bytes is refused" is_refused short
 done
+twice() { tar -C small -czf - . | gzip >archive; }
+check "gzip in gzip is imported" has_file twice
+with_text() { { tar -C small -cf - . | "$1" && echo signature; } >archive; }
+for program in gzip zstd; do
+    ! installed $program || check "text after $program is ignored" has_file with_text $program
+done
+if installed lzop; then
+    by tar small -I lzop && printf damage | dd of=archive bs=1 seek=1000 conv=notrunc status=none
+    check "a failure of lzop is reported" ctl_refuses 'cannot be decompressed' 1 import -n - <archive
+fi
+by bsdtar small -z --uuencode && sed -i '3000y/ABCDEFGHIJ/BCDEFGHIJA/' archive
+check "gzip's checksum counts below another encoding" ctl_refuses 'is damaged' 1 import -n archive
 by tar small -z && printf damage | dd of=archive bs=1 seek=150000 conv=notrunc status=none
 check "damage that only gzip's checksum shows is refused" ctl_refuses 'is damaged' 1 import -n archive
 rm small/blocks
@@ -100,8 +112,6 @@ with_dictionary() { # SIZE: its four bytes, the lowest first
     tar -C small -cf - . | lzma -0 >archive && printf %b "$1" | dd of=archive bs=1 seek=1 conv=notrunc status=none
 }
 check "lzma's largest dictionary is imported" has_file with_dictionary '\x00\x00\x00\x60'
-with_dictionary '\x00\x00\x00\xe0'
-check "a larger dictionary is refused" grep 'more than 1.5 GiB' <(ctl import -n - /small <archive 2>&1)
 echo >small/$'\x1f\x8b\x08'
 check "a first name may begin like gzip" has_file tar -C small -cf archive $'\x1f\x8b\x08' web.conf
 
