@@ -1,6 +1,6 @@
 #!/bin/bash
 # pactctl loads none of a replica's libraries, because they take longer to load than most commands take to run. Only pactctl
-# loads libarchive, which brings ICU. No program loads a second TLS library.
+# loads libarchive, which brings ICU. Only pactd loads libmicrohttpd, which brings GnuTLS.
 # Usage: loaded_libraries.sh BUILD-DIRECTORY
 set -euo pipefail
 build=${1:?usage: loaded_libraries.sh BUILD-DIRECTORY}
@@ -14,7 +14,7 @@ refuse() { # PROGRAM PATTERN
     ! grep -E "^lib($2)[.]" <<<"$libraries" || { echo "FAIL: $1 loads the libraries above"; exit 1; }
 }
 
-refuse pactctl 'crypto|ssl|uv|llhttp|sasl2|fuse3'
-refuse pactd 'archive|gnutls|fuse3'
-refuse pactfs 'archive|gnutls|llhttp|sasl2|krb5'
+refuse pactctl 'crypto|ssl|uv|microhttpd|gnutls|sasl2|fuse3'
+refuse pactd 'archive|fuse3'
+refuse pactfs 'archive|gnutls|microhttpd|sasl2|krb5'
 echo "loaded libraries: no program loads one that it should not"

@@ -14,10 +14,8 @@ export PACT_DATA=$DATA
 
 check "the manual's commands build the archive, and run the quickstart" \
     env PATH="$WORK/bin:$PATH" TMPDIR="$WORK/tmp" sh -ec "$(example packaging.md archive-in-debian)"
-cp "$WORK/said" "$WORK/build.log"
 check "the quickstart's mount works" grep 'workers = 4' /mnt/other/tour/config
 check "the quickstart stops" examples/quickstart --stop
-check "llhttp was only unpacked" grep '^unpacking node-llhttp' "$WORK/build.log"
 check "the checksum fits" sh -c 'cd build && sha256sum --check ./*.sha256'
 check "the chroot is gone" rmdir "$WORK/tmp"
 finish

@@ -11,8 +11,7 @@
 new_root cross bookworm
 add_sources cross
 inside cross 'dpkg --add-architecture arm64; dpkg --add-architecture armhf; apt-get update
-    apt-get install -y --no-install-recommends cmake ninja-build lowdown protobuf-c-compiler uthash-dev node-llhttp \
-        qemu-user-static' >"$WORK/said" ||
+    apt-get install -y --no-install-recommends cmake ninja-build lowdown protobuf-c-compiler uthash-dev qemu-user-static' >"$WORK/said" ||
     skip "the tools cannot be installed: $(tail -n 1 "$WORK/said")"
 
 # compile ARCHITECTURE TRIPLET QEMU: also makes $WORK/ARCHITECTURE, with scripts that run the programs under QEMU

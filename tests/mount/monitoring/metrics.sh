@@ -67,8 +67,8 @@ check "a body may be longer" test '405 200 ok' == "$(exchange \
     'PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n20000\r\n' "$(printf %0131072d 0)" '\r\n0\r\n\r\n' "$last")"
 
 echo "# what is refused"
-check "a malformed request gets 400" test "$(exchange 'GET / HTTP/x')" == 400
-check "headers that do not end within 80 KiB get 400" test "$(exchange "$(headers 81920)")" == 400
+check "a malformed request gets 400" test "$(exchange 'GET / HTTP/x\r\n')" == 400
+check "headers that do not end within 96 KiB get 431" test "$(exchange "$(headers 98304)")" == 431
 check "an unknown method gets 405" test "$(status / -X FETCH)" == 405
 check "an unknown path gets 404" test "$(status /etc/passwd)" == 404
 check "OPTIONS, which HAProxy sends, is answered" test "$(status /ready -X OPTIONS --http1.0)" == 200
@@ -83,6 +83,20 @@ many() {
 }
 check "200 silent connections delay no write" eval '(many)'
 check "the port answers after they have closed" eventually eval '[[ $(status /health) == 200 ]]'
+# It sends one byte a second, until the replica closes the connection.
+trickle() {
+    local i
+    printf 'GET /health HTTP/1.1\r\nA: ' >&3
+    for ((i = 0; i < 120; i++)); do
+        read -rt 1 -u 3
+        (($? > 128)) || return 0
+        (printf a >&3)
+    done
+    return 1
+} 3<>"/dev/tcp/127.0.0.1/$http"
+check "a request that never ends loses its connection" trickle
+check "a port in use is named" grep "127.0.0.1:$http: Address already in use" \
+    <(timeout 60 "$PACT_BIN/pactd" --id 1 --data "$WORK/second" --ensemble "1=127.0.0.1:0:$(free_ports 1)" --http "$http" 2>&1)
 
 # The replica is stopped while they close, so that it finds all of them closed in one turn of its loop.
 accepted() { [[ $(ss -Htnp state established "sport = :$http" | grep -c "pid=$PACTD_PID,") == 64 ]]; }
