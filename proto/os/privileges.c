@@ -2,39 +2,40 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/capability.h>
 #include <seccomp.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
+#include <sys/capability.h>
 #include <sys/fsuid.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-/* Each capability is a bit of the first word, or of the second. */
-static unsigned word_bit(int capability, unsigned word)
+static bool has_capability(cap_t set, cap_value_t capability, cap_flag_t flag)
 {
-    return (unsigned)capability / 32 == word ? 1u << capability % 32 : 0;
+    cap_flag_value_t value;
+    return cap_get_flag(set, capability, flag, &value) == 0 && value == CAP_SET;
+}
+
+bool privileges_may_trace(void)
+{
+    cap_t own = cap_get_proc();
+    const bool may = has_capability(own, CAP_SYS_PTRACE, CAP_EFFECTIVE);
+    cap_free(own);
+    return may;
 }
 
 void privileges_shed(void)
 {
-    static const int kept[] = {CAP_DAC_OVERRIDE, CAP_NET_BIND_SERVICE, CAP_SYS_NICE, CAP_SYS_RESOURCE};
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    static const cap_value_t wanted[] = {CAP_DAC_OVERRIDE, CAP_NET_BIND_SERVICE, CAP_SYS_NICE, CAP_SYS_RESOURCE};
+    cap_t own = cap_get_proc(), kept = cap_init();
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-    if (syscall(SYS_capget, &header, data) != 0)
-        return;
-    for (unsigned word = 0; word < _LINUX_CAPABILITY_U32S_3; word++) {
-        unsigned mask = 0;
-        for (unsigned i = 0; i < sizeof kept / sizeof kept[0]; i++)
-            mask |= word_bit(kept[i], word);
-        data[word].effective &= mask;
-        data[word].permitted &= mask;
-        data[word].inheritable = 0;
-    }
-    syscall(SYS_capset, &header, data);
+    for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++)
+        for (cap_flag_t flag = CAP_EFFECTIVE; flag <= CAP_PERMITTED; flag++)
+            if (has_capability(own, wanted[i], flag))
+                cap_set_flag(kept, flag, 1, &wanted[i], CAP_SET);
+    cap_set_proc(kept);
+    cap_free(kept);
+    cap_free(own);
 }
 
 #if defined(__has_feature)
@@ -126,11 +127,11 @@ void privileges_leave_memory_out(void)
 /* setfsuid drops the capability to read any file. It is restored, because keys and backups may belong to root. */
 void privileges_create_files_as(uid_t user, gid_t group)
 {
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
-    if (syscall(SYS_capget, &header, data) != 0)
+    cap_t own = cap_get_proc();
+    if (own == NULL)
         return;
     setfsgid(group);
     setfsuid(user);
-    syscall(SYS_capset, &header, data);
+    cap_set_proc(own);
+    cap_free(own);
 }

@@ -2,7 +2,11 @@
 #ifndef PACT_PRIVILEGES_H
 #define PACT_PRIVILEGES_H
 
+#include <stdbool.h>
 #include <sys/types.h>
+
+/* Returns whether this thread has CAP_SYS_PTRACE. */
+bool privileges_may_trace(void);
 
 /*
  * Drops a replica's capabilities. Call it before any thread starts. A replica that root has started keeps those needed

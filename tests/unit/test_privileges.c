@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/capability.h>
 #include <sys/mount.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
@@ -59,13 +60,9 @@ static int look(void)
     return pthread_create(&thread, NULL, run_thread, &back) != 0 || pthread_join(thread, &back) != 0 ? 5 : 0;
 }
 
-static void a_replica_starts_traces_and_mounts_nothing(void **state)
+static void expect_success(pid_t child)
 {
     int status;
-    (void)state;
-    const pid_t child = fork();
-    if (child == 0)
-        _exit(look());
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFEXITED(status));
     if (WEXITSTATUS(status) == 77)
@@ -73,8 +70,39 @@ static void a_replica_starts_traces_and_mounts_nothing(void **state)
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
+static void a_replica_starts_traces_and_mounts_nothing(void **state)
+{
+    (void)state;
+    const pid_t child = fork();
+    if (child == 0)
+        _exit(look());
+    expect_success(child);
+}
+
+/* Returns 0 on success, 77 if this process lacks the capabilities, and otherwise the number of the failed check. */
+static int shed_from(const char *before, const char *after)
+{
+    if (cap_set_proc(cap_from_text(before)) != 0)
+        return 77;
+    if (!privileges_may_trace())
+        return 1;
+    privileges_shed();
+    return cap_compare(cap_get_proc(), cap_from_text(after)) != 0 ? 2 : privileges_may_trace() ? 3 : 0;
+}
+
+static void a_replica_keeps_only_the_capabilities_that_it_needs_and_has(void **state)
+{
+    (void)state;
+    const pid_t child = fork();
+    if (child == 0)
+        _exit(shed_from("cap_sys_ptrace,cap_dac_override=eip cap_chown,cap_net_bind_service=p",
+                        "cap_dac_override=ep cap_net_bind_service=p"));
+    expect_success(child);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_replica_starts_traces_and_mounts_nothing)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_replica_starts_traces_and_mounts_nothing),
+                                       cmocka_unit_test(a_replica_keeps_only_the_capabilities_that_it_needs_and_has)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,17 @@
 #include "fs/mount/processes/unseen.h"
 
-#include <linux/capability.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/fsuid.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "fs/mount/base/log.h"
 #include "fs/mount/base/request_id.h"
 #include "fs/mount/processes/process.h"
+#include "proto/os/privileges.h"
 
 /* --- the log and the count --- */
 
@@ -56,9 +55,7 @@ static bool may_trace;
 
 static void find_sight(void)
 {
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
-    may_trace = syscall(SYS_capget, &header, sets) == 0 && (sets[0].effective & 1u << CAP_SYS_PTRACE);
+    may_trace = privileges_may_trace();
 }
 
 bool unseen_can_show(pid_t pid)
