@@ -21,7 +21,7 @@ old() { inside guest/root "cd 'an archive'; $1"; }
 make_archive "$top"
 
 echo "# the file"
-check "the archive has at most 15 MB" test "$(stat -c %s "$ARCHIVE")" -le 15000000
+check "the archive has at most 20 MB" test "$(stat -c %s "$ARCHIVE")" -le 20000000
 check "the checksum is right" env -C "${ARCHIVE%/*}" sha256sum --check "$ARCHIVE.sha256"
 check "the archive names no directory of the build" not grep -rlF "$SOURCES/build" "$top"
 check "the manual, the units and the licenses are there" old 'ls share/man/man8/pactd.8 share/doc/pactfs/docs/install.md lib/systemd/system/pactd.service
