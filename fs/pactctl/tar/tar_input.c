@@ -12,6 +12,7 @@
 #include "fs/pactctl/tar/tar_block.h"
 #include "fs/pactctl/tar/zstd_frames.h"
 #include "proto/base/limits.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
 
@@ -155,6 +156,14 @@ static size_t produce_by_libarchive(struct tar_input *input, uint8_t *to, size_t
     return got >= 0 ? (size_t)got : note_archive_error(input);
 }
 
+/* libarchive recognises lzma only with a common size of the dictionary. xz(1) writes others too, of up to 1.5 GiB. */
+static bool is_lzma(struct bytes head)
+{
+    enum { DEFAULT_PARAMETERS = 0x5d, DICTIONARY_MAX_BYTES = 3 << 29 };
+    const uint8_t *at = head.at;
+    return head.len > 4 && at[0] == DEFAULT_PARAMETERS && at[1] == 0 && le_get(at + 1, 4) <= DICTIONARY_MAX_BYTES;
+}
+
 /* Returns whether a filter has recognised the bytes. If none has, they pass through. */
 static bool begin_libarchive(struct tar_input *input, struct bytes head)
 {
@@ -169,8 +178,7 @@ static bool begin_libarchive(struct tar_input *input, struct bytes head)
     input->feedable = zstd_frames_advance(&(struct zstd_frames){0}, head) > 0 ? 0 : UINT64_MAX;
     for (size_t i = 0; i < sizeof supports / sizeof *supports; i++)
         supports[i](input->archive);
-    /* libarchive recognises lzma only with a usual size of the dictionary. */
-    if (head.len >= 2 && memcmp(head.at, "\x5d", 2) == 0)
+    if (is_lzma(head))
         archive_read_append_filter(input->archive, ARCHIVE_FILTER_LZMA);
     int code = archive_read_open(input->archive, input, NULL, feed_libarchive, NULL);
     if (code == ARCHIVE_OK)

@@ -112,6 +112,8 @@ with_dictionary() { # SIZE: its four bytes, the lowest first
     tar -C small -cf - . | lzma -0 >archive && printf %b "$1" | dd of=archive bs=1 seek=1 conv=notrunc status=none
 }
 check "lzma's largest dictionary is imported" has_file with_dictionary '\x00\x00\x00\x60'
+with_dictionary '\x00\x00\x00\xe0'
+check "a larger dictionary is refused" is_refused archive
 echo >small/$'\x1f\x8b\x08'
 check "a first name may begin like gzip" has_file tar -C small -cf archive $'\x1f\x8b\x08' web.conf
 
