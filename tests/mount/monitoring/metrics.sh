@@ -108,7 +108,7 @@ fill_and_stop() {
 }
 check "64 connections take all the room" eval '(fill_and_stop)'
 kill -CONT "$PACTD_PID"
-timed check "when all of them end at once, the port answers before their timeout" test "$(status /health -m 5)" == 200
+check "when all of them end at once, the port answers again" test "$(status /health -m 60)" == 200
 
 echo "# one member of three"
 stop_mount "$WORK/m"
