@@ -21,6 +21,7 @@ enum {
     LAYERS_MAX = 8, /* A compressed file can contain itself. */
 };
 #define GZIP_MAGIC "\x1f\x8b"
+#define LZOP_MAGIC "\x89LZO"
 
 /* An input is a stack of layers. The lowest reads the file, and each other decompresses the one below it. */
 struct tar_input {
@@ -40,6 +41,7 @@ struct tar_input {
     bool is_between_members; /* A gzip file can have several members. */
 
     struct archive *archive;
+    bool runs_lzop; /* This layer or a lower one does. */
     struct zstd_frames zstd;
     uint64_t feedable; /* libarchive may get so many bytes before the next header of zstd. */
 };
@@ -169,9 +171,9 @@ static bool begin_libarchive(struct tar_input *input, struct bytes head)
 {
     static int (*const supports[])(struct archive *) = {
         archive_read_support_filter_bzip2, archive_read_support_filter_compress, archive_read_support_filter_lz4,
-        archive_read_support_filter_lzip,  archive_read_support_filter_lzma,     archive_read_support_filter_lzop,
-        archive_read_support_filter_uu,    archive_read_support_filter_xz,       archive_read_support_filter_zstd,
-        archive_read_support_format_empty, archive_read_support_format_raw};
+        archive_read_support_filter_lzip,  archive_read_support_filter_lzma,     archive_read_support_filter_uu,
+        archive_read_support_filter_xz,    archive_read_support_filter_zstd,     archive_read_support_format_empty,
+        archive_read_support_format_raw};
     struct archive_entry *entry;
     input->produce = produce_by_libarchive;
     input->archive = mem_check(archive_read_new());
@@ -180,6 +182,10 @@ static bool begin_libarchive(struct tar_input *input, struct bytes head)
         supports[i](input->archive);
     if (is_lzma(head))
         archive_read_append_filter(input->archive, ARCHIVE_FILTER_LZMA);
+    if (bytes_begin_with(head, LZOP_MAGIC)) {
+        input->runs_lzop = true;
+        archive_read_append_filter(input->archive, ARCHIVE_FILTER_LZOP);
+    }
     int code = archive_read_open(input->archive, input, NULL, feed_libarchive, NULL);
     if (code == ARCHIVE_OK)
         code = archive_read_next_header(input->archive, &entry);
@@ -199,6 +205,11 @@ static struct tar_input *add_layers(struct tar_input *input)
         struct tar_input *below = input;
         input = mem_new(sizeof *input);
         input->below = below;
+        input->runs_lzop = below->runs_lzop;
+        if (input->runs_lzop && bytes_begin_with(head, LZOP_MAGIC)) { /* libarchive would hang. */
+            input->error = mem_text("it is compressed twice with lzop");
+            break;
+        }
         if (bytes_begin_with(head, GZIP_MAGIC))
             begin_zlib(input);
         else if (!begin_libarchive(input, head))
