@@ -28,6 +28,7 @@ fuse_ino_t past_control_ino(fuse_ino_t directory, enum control kind);
 struct past_look {
     struct pasts *pasts;
     uint64_t directory;           /* The id of the directory in the current tree. */
+    uint64_t zxid;                /* The moment of `tree`. */
     struct bytes way;             /* The ITEM_WAY records of the directories that were above it. */
     const struct past_tree *tree; /* NULL if the directory did not exist at that moment. */
 };

@@ -1,7 +1,9 @@
 #include "fs/mount/ops/common/past_access.h"
 
 #include "fs/mount/ops/common/access.h"
-#include "proto/base/memory.h"
+#include "fs/mount/ops/common/rules.h"
+#include "replica/state/base/acl.h"
+#include "replica/state/base/path.h"
 
 /* The state of the permission check for one call. */
 struct check {
@@ -9,6 +11,7 @@ struct check {
     const struct past_look *look;
     int mask;
     bool judges_key; /* The mount's key lacks full access. */
+    bool uses_view;
     struct node_stat then;
 };
 
@@ -35,13 +38,61 @@ static int check_way_of_then(fuse_req_t req, struct bytes way)
     return ERR_OK;
 }
 
+/* Returns whether the view may stand for the present. A view that is older than the past would show its modes before
+ * that moment, and a mount that promises fresh reads checks no read against a view that may lag. */
+static bool view_is_present(struct mount *mount, uint64_t past_zxid)
+{
+    struct client_info info;
+    mount_info(mount, &info);
+    const uint64_t zxid = state_zxid(client_lock(mount->client));
+    client_unlock(mount->client);
+    return !mount->linearizable && !mount->close_to_open && info.state == CLIENT_CONNECTED && !info.is_stale &&
+           zxid >= past_zxid;
+}
+
+/* Returns whether the view shows that the key may read a znode. The view of a limited key has no true modes for other
+ * znodes, and may have a file under a name that the key does not reach. */
+static bool view_grants(const struct check *check, const struct node_stat *stat)
+{
+    if (!check->judges_key)
+        return true;
+    const bool has_one_name = stat->kind == KIND_DIRECTORY || stat->names <= 1;
+    return has_one_name && !stat->withheld && mount_grants(mount_of(check->req), stat->id, ACL_READ) == ANSWER_YES;
+}
+
+/* Returns whether the view tells what is at a place. If so, *code is ERR_OK with the znode's stat, or ERR_NO_NODE. A
+ * directory whose names the view lacks is fetched for the following calls. */
+static bool stat_in_view(const struct check *check, struct where at, struct node_stat *stat, int *code)
+{
+    struct client *client = mount_of(check->req)->client;
+    const struct state *state = client_lock(client);
+    const struct node *node = state_node(state, at.id);
+    const bool is_known = node;
+    for (struct bytes name; node;) {
+        node_stat(node, stat);
+        if (!path_next(&at.path, &name))
+            break;
+        node = stat->kind == KIND_DIRECTORY ? node_child(state, node, name.at, name.len) : NULL;
+    }
+    *code = node ? ERR_OK : ERR_NO_NODE;
+    client_unlock(client);
+    if (!is_known || !view_grants(check, stat))
+        return false;
+    const bool lacks_names = *code != ERR_OK && stat->partial;
+    if (lacks_names)
+        client_subscribe_ahead(client, SUBSCRIBE_NAMES, stat->id);
+    return !lacks_names;
+}
+
 /* Gets a znode's current stat. Returns ERR_OK, ERR_NO_NODE, ERR_ACCESS if the key may not see it, or the error of the
  * query. */
 static int stat_now(const struct check *check, struct where at, struct node_stat *stat)
 {
     struct query_item item = {0};
-    const int code =
-        pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_STAT}, &item);
+    int code;
+    if (check->uses_view && stat_in_view(check, at, stat, &code))
+        return code;
+    code = pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_NODES, .at = at, .detail = TELL_STAT}, &item);
     *stat = item.node.stat;
     return code == ERR_NOT_DIR ? ERR_NO_NODE : code;
 }
@@ -51,7 +102,7 @@ static int check_living(const struct check *check, const struct node_stat *stat)
 {
     struct query_item item;
     int code = access_allowed(check->req, stat, check->mask);
-    if (code != ERR_OK || !check->judges_key)
+    if (code != ERR_OK || !check->judges_key || (check->uses_view && view_grants(check, stat)))
         return code;
     code = pasts_ask(check->look->pasts, &(struct query){.kind = QUERY_ACCESS, .at = {.id = stat->id}}, &item);
     return code == ERR_OK && !item.access.may.read ? ERR_ACCESS : code;
@@ -128,5 +179,11 @@ int past_access_check(const struct past_call *call, const struct past_look *look
     if (code != ERR_OK || call->needs == 0 || !look->tree || at >= past_tree_names(look->tree))
         return code;
     past_tree_get(look->tree, at, &item);
-    return check_now(&(struct check){call->req, look, call->needs, key_is_limited(call->req), item.node.stat}, at);
+    const struct check check = {.req = call->req,
+                                .look = look,
+                                .mask = call->needs,
+                                .judges_key = key_is_limited(call->req),
+                                .uses_view = view_is_present(mount_of(call->req), look->zxid),
+                                .then = item.node.stat};
+    return check_now(&check, at);
 }

@@ -7,7 +7,8 @@
  *   - the znode that is at the same path now, if it is of the same kind, since editors replace a file by another;
  *   - the same znode where it is now, with the directories above it.
  *
- * Each call asks a replica for the current modes, so a chmod also protects a past that the mount has cached. */
+ * Each call checks the current modes anew, so a chmod also protects a past that the mount has cached. The modes come
+ * from the view, as they do for a read of the present. A replica is asked for what the view cannot tell. */
 #ifndef PACT_PAST_ACCESS_H
 #define PACT_PAST_ACCESS_H
 
