@@ -1,7 +1,8 @@
 """A slow network before a port of this machine: slow_link.py PORT BYTES_PER_SECOND [DELAY_MS [HOST]]. It prints its own port.
 With HOST, such as 127.0.0.2, it listens on PORT of that address.
 The delay is that of a round trip. A list such as 0,200 gives each connection in turn its delay, and the last value stays.
-SIGUSR1 holds back the server's answers and prints "held". SIGUSR2 lets them go."""
+SIGUSR1 holds back the server's answers and prints "held". SIGUSR2 lets them go.
+SIGHUP prints "split". The connections so far then stay as they are, and those two signals act only on later ones."""
 import contextlib
 import itertools
 import queue
@@ -20,6 +21,13 @@ requests_pass, answers_pass = threading.Event(), threading.Event()
 def hold_answers(*_):
     answers_pass.clear()
     print('held', flush=True)
+
+
+def split_connections(*_):
+    global answers_pass
+    answers_pass = threading.Event()
+    answers_pass.set()
+    print('split', flush=True)
 
 
 def deliver(under_way, sink, passes):
@@ -46,6 +54,7 @@ def carry(source, sink, passes, rate, delay_s):
 requests_pass.set()
 answers_pass.set()
 signal.signal(signal.SIGUSR1, hold_answers)
+signal.signal(signal.SIGHUP, split_connections)
 signal.signal(signal.SIGUSR2, lambda *_: answers_pass.set())
 listener = socket.create_server((sys.argv[4], int(sys.argv[1])) if len(sys.argv) > 4 else ('127.0.0.1', 0))
 print(listener.getsockname()[1], flush=True)
