@@ -66,7 +66,7 @@ done
 
 # A listing brings only small subdirectories along, so the reader's view lacks the names of d.
 make_tree unlisted
-for i in {1..20}; do printf %4000d "$i" >"$W/$top/d/$i"; done
+touch "$W/$top/d/"{1..400}
 echo new >"$W/$top/d/new" && chmod 600 "$W/$top/d/new" && mv "$W/$top/d/new" "$W/$top/d/f"
 start_reader
 check "a closed file has taken the name in a directory that the mount has not listed" is_denied

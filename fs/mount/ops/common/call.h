@@ -8,8 +8,18 @@
 #include "fs/mount/base/mount.h"
 #include "fs/mount/files/file.h"
 #include "fs/mount/processes/owner.h"
+#include "proto/codec.h"
 
+struct call;
 struct handle;
+
+/* A second request, which call_submit sends if the first has failed and `is_due` agrees. The call owns both buffers. */
+struct fallback {
+    /* Runs at most once, in the client thread. NULL means that there is no second request. */
+    bool (*is_due)(const struct call *call, const struct result *result);
+    void *state;           /* What `is_due` needs. */
+    struct buffer request; /* It is encoded, because the fields of a request are only borrowed. */
+};
 
 /* Why a call waits for commits. */
 enum commit_purpose {
@@ -44,6 +54,7 @@ struct call {
     struct owning owning; /* For a create, the process that owns the new znode. */
     /* Unless it is NULL, this gets the result's znode if the request succeeds after the call has timed out. */
     void (*late)(struct mount *mount, uint64_t id);
+    struct fallback fallback;
 
     uint64_t subscribed; /* The znode that subscribe_submit has asked for, or 0. */
 
