@@ -64,9 +64,10 @@ for key in "$KEYS/mount.key" "$WORK/limited.key"; do
     stop_reader
 done
 
-# A listing brings only small subdirectories along, so the reader's view lacks the names of d.
+# The first subdirectory uses up what a listing brings along, so the reader's view lacks the names of d.
+mkdir -p "$W/t/unlisted/ballast"
+for i in {1..20}; do printf %4000d "$i" >"$W/t/unlisted/ballast/$i"; done
 make_tree unlisted
-touch "$W/$top/d/"{1..400}
 echo new >"$W/$top/d/new" && chmod 600 "$W/$top/d/new" && mv "$W/$top/d/new" "$W/$top/d/f"
 start_reader
 check "a closed file has taken the name in a directory that the mount has not listed" is_denied
