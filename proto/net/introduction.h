@@ -4,7 +4,7 @@
  * has lost its disk, does not know the sender of the frames that it gets. An introduction identifies the sender.
  *
  * An introduction is encrypted and authenticated with the key of the two replicas. It may be lost, and an eavesdropper
- * can repeat it. Replicas of earlier releases ignore it. */
+ * can repeat it. */
 #ifndef PACT_INTRODUCTION_H
 #define PACT_INTRODUCTION_H
 

@@ -5,7 +5,7 @@
 #include "replica/zab/zab.h"
 
 enum round_trip_state {
-    ROUND_TRIP_UNKNOWN = 0, /* The peer has sent no time. An earlier release never does. */
+    ROUND_TRIP_UNKNOWN = 0, /* The peer has sent no time. */
     ROUND_TRIP_AWAITED,     /* The peer sends times, but has not echoed one yet. */
     ROUND_TRIP_MEASURED,
 };

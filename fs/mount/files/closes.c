@@ -111,11 +111,11 @@ void closes_free(struct closes *closes)
     free(closes);
 }
 
-void closes_add(struct closes *closes, uint64_t id, bool may_hold)
+void closes_add(struct closes *closes, uint64_t id)
 {
     mutex_lock(&closes->lock);
     const uint64_t now_ms = clock_ms();
-    const bool holds = may_hold && id == closes->last_id && now_ms < closes->last_ms + CLOSE_HELD_MS;
+    const bool holds = id == closes->last_id && now_ms < closes->last_ms + CLOSE_HELD_MS;
     const bool sets_alarm = holds && closes->state == CLOSES_IDLE;
     send_held(closes);
     closes->last_id = id;

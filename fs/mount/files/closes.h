@@ -22,8 +22,8 @@ struct mount;
 struct closes *closes_new(struct mount *mount);
 void closes_free(struct closes *closes); /* The thread of writeback.h must be stopped. */
 
-/* Tells that a writer has closed the znode. `may_hold` says that the replicas know WRITE_REOPENS. */
-void closes_add(struct closes *closes, uint64_t id, bool may_hold);
+/* Tells that a writer has closed the znode. */
+void closes_add(struct closes *closes, uint64_t id);
 /* Sends a report at once, and repeats it for as long as there is no majority. */
 void closes_send(struct closes *closes, uint64_t id);
 /* Sends the held report, if there is one. */

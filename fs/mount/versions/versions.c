@@ -137,7 +137,7 @@ static void check_node(struct versions *versions, const struct state *state, uin
 
 /* --- changes --- */
 
-/* Modes count only for a key that acts as a user. An older replica does not tell whether the key does. */
+/* Modes count only for a key that acts as a user. */
 static bool may_be_bound_by_modes(const struct state *state)
 {
     struct principal_info principal;

@@ -5,12 +5,13 @@
 
 #include "proto/base/memory.h"
 
-#define TITLE "pactfs-invitation-"
+#define TITLE  "pactfs-invitation-"
+#define PREFIX TITLE "2:"
 
 enum {
     VARIANT = sodium_base64_VARIANT_URLSAFE_NO_PADDING,
     CHECKSUM_BYTES = crypto_generichash_BYTES_MIN,
-    PREFIX_BYTES = sizeof TITLE "1:" - 1,
+    PREFIX_BYTES = sizeof PREFIX - 1,
     PAYLOAD_BYTES = sizeof(struct invitation) + CHECKSUM_BYTES,
 };
 
@@ -32,7 +33,7 @@ char *invitation_encode(const struct invitation *invitation)
     len += put_string(payload + len, invitation->replica_key);
     crypto_generichash(payload + len, CHECKSUM_BYTES, payload, len, NULL, 0);
     sodium_bin2base64(base64, sizeof base64, payload, len + CHECKSUM_BYTES, VARIANT);
-    return mem_format(TITLE "%d:%s", (int)invitation->format, base64);
+    return mem_format(PREFIX "%s", base64);
 }
 
 static bool take_string(const uint8_t **at, const uint8_t *end, char *to, size_t cap)
@@ -76,8 +77,9 @@ const char *invitation_decode(const char *text, size_t len, struct invitation *i
         return "the input is not an invitation from pactctl invite";
     if (len < PREFIX_BYTES)
         return damaged;
-    invitation->format = begins_with(text, len, TITLE "1:") ? INVITATION_WITH_KEYS : INVITATION_WITH_TOKEN;
-    if (invitation->format != INVITATION_WITH_KEYS && !begins_with(text, len, TITLE "2:"))
+    if (begins_with(text, len, TITLE "1:"))
+        return "the invitation has a format that is no longer read; run pactctl invite again";
+    if (!begins_with(text, len, PREFIX))
         return "the invitation comes from a newer pactctl; upgrade pactfs on this host";
     return read_payload(text + PREFIX_BYTES, len - PREFIX_BYTES, invitation) ? NULL : damaged;
 }

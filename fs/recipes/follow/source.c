@@ -13,7 +13,7 @@
 /* A read fails after 2 seconds without data, and the polls must notice the silence before that. */
 enum { CUT_OFF_MS = 1500 };
 
-/* The mark says nothing of another mount, to which a symlink may lead. A mount of 1.4.0 has no mark. */
+/* The mark says nothing of another mount, to which a symlink may lead. */
 static int load_scanned_files(struct source *source, const struct scan *scan)
 {
     enum source_state state = SOURCE_LOADED;

@@ -199,7 +199,7 @@ static void recall_gap(struct recall *recall, const struct trail_record *gap)
     page->gaps[page->end.gap_count++] =
         (struct audit_gap){gap->owner, after, last.zxid, time_plus(last.stamp_ns, recall->date_offset_ns)};
     page->end.gaps = page->gaps;
-    note_missing(recall, last); /* An earlier release of pactctl knows no gaps. */
+    note_missing(recall, last);
 }
 
 static void recall_change(struct recall *recall, const struct trail_record *record)

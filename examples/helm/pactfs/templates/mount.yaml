@@ -48,7 +48,6 @@ spec:
               exec pactfs -f -o "$OPTIONS" "$PACTFS_SERVERS" /mnt/pact
           env:
             - { name: PACTFS_SERVERS, value: {{ include "pactfs.servers" . | quote }} }
-            {{- with include "pactfs.minProtocol" . }}{{ nindent 12 . }}{{ end }}
             # A pod's first process ignores any signal but SIGKILL, unless the process has a handler.
             - { name: OPTIONS, value: {{ join "," $options | quote }} }
           terminationMessagePolicy: FallbackToLogsOnError

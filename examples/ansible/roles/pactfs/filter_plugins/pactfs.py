@@ -79,7 +79,6 @@ def problems(result: dict[str, Any], replicas: dict[str, str]) -> list[str]:
     if result.get("rc") != 0:
         return ["The cluster has no working leader. See pactctl health."]
     status, health = map(json.loads, result["stdout"].splitlines())
-    # The health of 1.4.0 names no member, so the roles count too.
     reasons = {member["id"]: member["role"] for member in status["members"] if member["role"] not in WORKING_ROLES}
     reasons.update({member["id"]: member["problem"] for member in health.get("attention", [])})
     return [
