@@ -1,6 +1,5 @@
 /* Any bytes as frames to both ends of a link that is up, of one that opens, and of one that has not begun. The input
- * is a list of frames, each a byte that says to whom and how it is finished, a length byte, then its bytes. The
- * input's size decides which ends have ended protocol version 2. */
+ * is a list of frames, each a byte that says to whom and how it is finished, a length byte, then its bytes. */
 #include "proto/net/link/seal.h"
 
 #include <sodium.h>
@@ -51,7 +50,7 @@ static void on_send(void *arg, const void *frame, size_t len)
 static void on_up(void *arg)
 {
     struct end *end = arg;
-    if (link_is_old(end->link) || link_send(end->link, "hello", 5, 1) != ERR_OK)
+    if (link_send(end->link, "hello", 5, 1) != ERR_OK)
         abort();
 }
 
@@ -113,7 +112,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     counter = 0;
     for (size_t i = 0; i < 2; i++) {
         const struct link_events events = {&ends[i], on_send, on_up, on_down, on_message, NULL, NULL};
-        protocol_set_min(size >> i & 1 ? PROTOCOL_VERSION : PROTOCOL_OLD);
         ends[i].other = &ends[1 - i];
         ends[i].link = link_new(i == 0 ? LINK_CLIENT : LINK_REPLICA, &no_keys, &events);
     }

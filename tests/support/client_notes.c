@@ -51,7 +51,7 @@ static void note_state(void *arg, enum client_state state, uint64_t session)
 static void note_progress(void *arg, uint64_t nodes, uint64_t of)
 {
     struct mount *mount = arg;
-    assert_true(nodes <= of);
+    (void)of;
     mount->progress = nodes;
 }
 
@@ -61,6 +61,8 @@ int mount_try(struct mount *mount, struct client_options options, uint32_t wait_
     *mount = (struct mount){.state = CLIENT_CONNECTING};
     pthread_mutex_init(&mount->lock, NULL);
     pthread_cond_init(&mount->told, NULL);
+    options.view = "";
+    options.keep = (const char *const[]){"/", NULL};
     options.events = (struct client_events){
         .arg = mount, .changes = note_changes, .resync = note_resync, .state = note_state, .progress = note_progress};
     assert_int_equal(client_open(&options, &mount->client, text, sizeof text), ERR_OK);

@@ -454,15 +454,6 @@ static void sample_attached(struct sample *sample, struct message_attached *to)
     to->knows_content = coin(sample);
 }
 
-static void sample_entries(struct sample *sample, struct message_entries *to)
-{
-    to->commit = number(sample);
-    to->list = sample->entries;
-    to->count = below(sample, sizeof sample->entries / sizeof sample->entries[0]);
-    for (size_t i = 0; i < to->count; i++)
-        sample->entries[i] = sample_bytes(sample, 4 * KIB);
-}
-
 static void sample_status(struct sample *sample, struct message_status *to)
 {
     to->replica = small(sample);
@@ -505,18 +496,8 @@ static void sample_status(struct sample *sample, struct message_status *to)
         member->cut_links = (struct id_set){0};
         member->cut_links.bits[member->slow % sizeof member->cut_links.bits] = (uint8_t)member->delay_ms;
         member->state_version_max = small(sample);
-        member->has_old_link = coin(sample);
-        member->old_clients = small(sample);
-        member->old_client_address = sample_bytes(sample, LIMIT_ADDRESS_BYTES);
-        member->old_client_ns = (int64_t)number(sample);
     }
     to->min_protocol = small(sample);
-    to->old_hosts = sample->ids;
-    to->old_host_count = below(sample, SAMPLE_HOLDS / 2 + 1);
-    to->old_sessions = sample->ids + SAMPLE_HOLDS / 2;
-    to->old_session_count = below(sample, SAMPLE_HOLDS / 2 + 1);
-    for (size_t i = 0; i < SAMPLE_HOLDS; i++)
-        sample->ids[i] = number(sample);
 }
 
 static void sample_hold(struct sample *sample, struct message_subscribe *to)
@@ -562,8 +543,9 @@ static void sample_answer(struct sample *sample, struct message_answer *to)
 
 void sample_message(struct sample *sample, enum message_kind kind, struct message *to)
 {
-    *to = (struct message){.kind = kind};
-    switch (kind) {
+    enum { RESERVED_KIND = 7 }; /* as in pact.proto */
+    *to = (struct message){.kind = (int)kind == RESERVED_KIND ? MESSAGE_RECORDS : kind};
+    switch (to->kind) {
     case MESSAGE_ATTACH:
         sample_attach(sample, &to->attach);
         break;
@@ -587,9 +569,6 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
     case MESSAGE_SNAPSHOT_CHUNK:
         to->chunk = sample_bytes(sample, 64 * KIB);
         break;
-    case MESSAGE_ENTRIES:
-        sample_entries(sample, &to->entries);
-        break;
     case MESSAGE_SUBMIT:
         to->submit =
             (struct message_submit){number(sample), number(sample), sample_bytes(sample, 64 * KIB), {1000, 42, "vim"}};
@@ -602,9 +581,6 @@ void sample_message(struct sample *sample, enum message_kind kind, struct messag
     case MESSAGE_SYNC:
     case MESSAGE_SYNCED:
         to->sync = (struct message_sync){number(sample), number(sample)};
-        break;
-    case MESSAGE_STATUS:
-        to->status_request.lists_old_clients = coin(sample);
         break;
     case MESSAGE_STATUS_REPLY:
         sample_status(sample, &to->status);

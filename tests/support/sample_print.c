@@ -416,10 +416,6 @@ static void print_status(FILE *to, const struct message_status *from)
     PRINT(tree_default_bytes);
     PRINT(tree_limit_is_set);
     PRINT(min_protocol);
-    for (size_t i = 0; i < from->old_host_count; i++)
-        PRINT(old_hosts[i]);
-    for (size_t i = 0; i < from->old_session_count; i++)
-        PRINT(old_sessions[i]);
     for (size_t i = 0; i < from->member_count; i++) {
         PRINT(members[i].id);
         PRINT_BYTES(members[i].role);
@@ -432,10 +428,6 @@ static void print_status(FILE *to, const struct message_status *from)
         PRINT(members[i].tree_room_bytes);
         PRINT(members[i].slow);
         PRINT(members[i].delay_ms);
-        PRINT(members[i].has_old_link);
-        PRINT(members[i].old_clients);
-        PRINT_BYTES(members[i].old_client_address);
-        PRINT(members[i].old_client_ns);
         for (size_t k = 0; k < sizeof from->members[i].cut_links.bits; k++)
             PRINT(members[i].cut_links.bits[k]);
     }
@@ -450,13 +442,6 @@ static void print_query(FILE *to, const struct message_query *from)
     PRINT_BYTES(query.at.path);
     PRINT(query.depth);
     PRINT(query.detail);
-}
-
-static void print_entries(FILE *to, const struct message_entries *from)
-{
-    PRINT(commit);
-    for (size_t i = 0; i < from->count; i++)
-        PRINT_BYTES(list[i]);
 }
 
 static void print_hold(FILE *to, const struct message_subscribe *from)
@@ -504,9 +489,6 @@ void sample_print_message(FILE *to, const struct message *from)
     case MESSAGE_SNAPSHOT_CHUNK:
         PRINT_BYTES(chunk);
         break;
-    case MESSAGE_ENTRIES:
-        print_entries(to, &from->entries);
-        break;
     case MESSAGE_SUBMIT:
         PRINT(submit.number);
         PRINT(submit.awaited);
@@ -524,9 +506,6 @@ void sample_print_message(FILE *to, const struct message *from)
     case MESSAGE_SYNCED:
         PRINT(sync.id);
         PRINT(sync.zxid);
-        break;
-    case MESSAGE_STATUS:
-        PRINT(status_request.lists_old_clients);
         break;
     case MESSAGE_STATUS_REPLY:
         print_status(to, &from->status);

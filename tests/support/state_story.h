@@ -2,6 +2,7 @@
 #ifndef PACT_STATE_STORY_H
 #define PACT_STATE_STORY_H
 
+#include "replica/state/old_rules.h"
 #include "replica/state/state.h"
 
 struct story {

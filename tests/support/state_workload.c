@@ -1,4 +1,5 @@
 #include "replica/state/apply/apply.h"
+#include "replica/state/old_rules.h"
 #include "tests/support/state_workload_internal.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
 /* Random locks: few znodes, owners and bytes, so that they meet. */
+#include "replica/state/old_rules.h"
 #include "tests/support/state_workload_internal.h"
 
 enum { OWNERS = 2, OWNERS_OF_HERD = 20, HANDLES = 3, BYTES = 16, IDS = 6 };

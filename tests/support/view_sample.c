@@ -37,7 +37,7 @@ void view_sample(uint64_t seed, struct view_bytes *records)
     struct changes changes = {0};
     for (int i = 0; i < ENTRIES_BEFORE; i++)
         apply_next(&workload, state, subscriptions, &changes);
-    struct subscriber *subscriber = subscriber_new(subscriptions, state, 1, STATE_VERSION, NULL, NULL);
+    struct subscriber *subscriber = subscriber_new(subscriptions, state, 1, NULL, NULL);
     const struct subscribe_item all = {.kind = SUBSCRIBE_ALL, .id = ROOT_ID};
     subscriber_allow_absent(subscriber);
     subscriber_ask(subscriber, all.kind, all.id, 1);

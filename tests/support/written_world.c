@@ -91,7 +91,7 @@ bool world_is_in_tree(const struct file *file)
 static int apply_commit(const struct written_commit *commit)
 {
     struct commit_ops ops;
-    commit_ops_build(&ops, commit, 2, 0644, STATE_VERSION);
+    commit_ops_build(&ops, commit, 2, 0644);
     struct file *file = commit->version->file->owner;
     const struct op_write *write = &ops.write.write;
     const bool misses = write->base.id && write->base.mzxid != file->tree.mzxid;

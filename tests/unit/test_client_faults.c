@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "proto/codec.h"
+#include "replica/view/view_read.h"
 #include "tests/support/client_notes.h"
 #include "tests/support/keys.h"
 #include "tests/support/ports.h"
@@ -86,11 +87,11 @@ static void count_found(const struct state *state)
     }
 }
 
-static uint64_t digest_of(struct mount *mount)
+static uint64_t names_of(struct mount *mount)
 {
-    uint64_t digest = state_digest(client_lock(mount->client));
+    const uint64_t names = state_names_here(client_lock(mount->client));
     client_unlock(mount->client);
-    return digest;
+    return names;
 }
 
 /* Eight threads create sequential znodes, each name asked for once, while the replica is stopped and started again and
@@ -118,7 +119,7 @@ static void creates_happen_exactly_once(void **state)
         pthread_join(loads[i].thread, NULL);
     mount_open(&fresh, fixture->bind);
     assert_int_equal(mount_sync(&mount), ERR_OK);
-    assert_true(digest_of(&mount) == digest_of(&fresh));
+    assert_int_equal(names_of(&mount), names_of(&fresh));
     count_found(client_lock(mount.client));
     client_unlock(mount.client);
     for (int i = 0; i < THREADS; i++)
@@ -285,7 +286,7 @@ static size_t count_of(const struct changes *changes, enum change_kind kind)
 }
 
 /* While one mount can't reach the replica, another writes so much that the log's oldest segments are purged: the first
- * gets a snapshot when it comes back, keeps its session, and is told the difference. */
+ * loads its view anew when it comes back, keeps its session, and is told the difference. */
 static void a_mount_left_behind(void **state)
 {
     struct fixture *fixture = *state;

@@ -217,24 +217,6 @@ static void the_largest_data_fits_and_a_byte_more_does_not(void **state)
     buffer_free(&buffer);
 }
 
-static void a_full_message_of_small_entries_fits_the_arena(void **state)
-{
-    (void)state;
-    static struct bytes list[LIMIT_MESSAGE_ENTRIES + 1];
-    struct buffer buffer = {0};
-    for (size_t i = 0; i <= LIMIT_MESSAGE_ENTRIES; i++)
-        list[i] = (struct bytes){sample->pool, 100};
-    struct message message = {.kind = MESSAGE_ENTRIES}, decoded;
-    message.entries = (struct message_entries){list, LIMIT_MESSAGE_ENTRIES, UINT64_MAX};
-    assert_int_equal(encode_message(&message, &buffer), ERR_OK);
-    arena_reset(arena);
-    assert_int_equal(decode_message(contents(&buffer), arena, &decoded), ERR_OK);
-    assert_int_equal(decoded.entries.count, LIMIT_MESSAGE_ENTRIES);
-    message.entries.count++;
-    assert_int_equal(encode_message(&message, &buffer), ERR_TOO_BIG);
-    buffer_free(&buffer);
-}
-
 static void wrong_enums_are_not_encoded(void **state)
 {
     (void)state;
@@ -428,9 +410,9 @@ static void bombs_end_in_the_arena(void **state)
     for (wire_len = 0; wire_len < MIB;) /* unknown fields of three bytes */
         put_number(99, 0);
     assert_int_equal(decoded_message(), ERR_TOO_BIG);
-    for (wire_len = 0; wire_len < MIB;) /* empty entries */
+    for (wire_len = 0; wire_len < MIB;) /* empty subscriptions */
         put_bytes(1, "", 0);
-    wrap(MESSAGE_ENTRIES);
+    wrap(MESSAGE_SUBSCRIBE);
     assert_int_equal(decoded_message(), ERR_TOO_BIG);
     for (wire_len = 0; wire_len < MIB;) /* empty edits */
         put_bytes(3, "", 0);
@@ -537,7 +519,6 @@ int main(void)
         cmocka_unit_test(the_largest_multi_fits_the_arena),
         cmocka_unit_test(the_most_operations_fit_the_arena),
         cmocka_unit_test(the_largest_data_fits_and_a_byte_more_does_not),
-        cmocka_unit_test(a_full_message_of_small_entries_fits_the_arena),
         cmocka_unit_test(wrong_enums_are_not_encoded),
         cmocka_unit_test(enums_and_missing_parts_are_checked),
         cmocka_unit_test(locks_are_checked),

@@ -29,7 +29,7 @@ static const struct edit edit = {.kind = EDIT_PUT, .offset = 2, .data = TEXT(3)}
 static const struct request op = {.kind = OP_CHECK, .check = {.at = WHERE(1)}};
 static const struct subscribe_item subscribe_item = {.kind = SUBSCRIBE_NODE, .id = 2, .path = TEXT(3), .number = 4};
 static const struct message_member member = {.id = 1, .role = TEXT(2), .address = TEXT(3), .zxid = 4, .lag = -5,
-    .reachable = true, .state_version_max = 7, .clients_version = 8, .tree_room_bytes = 9, .slow = 10, .delay_ms = 11,
+    .reachable = true, .state_version_max = 7, .tree_room_bytes = 9, .slow = 10, .delay_ms = 11,
     .cut_links = {{0, 12}}, .without_vote = true};
 static const struct audit_gap audit_gap = {.owner = TEXT(1), .after = 2, .last = 3, .last_ns = -4};
 
@@ -141,7 +141,6 @@ static const struct {
     {{.kind = MESSAGE_SNAPSHOT_BEGIN, .snapshot_begin = {.zxid = 1, .nodes = 2}}, "220408011002"},
     {{.kind = MESSAGE_SNAPSHOT_CHUNK, .chunk = TEXT(5)}, "2a0135"},
     {{.kind = MESSAGE_SNAPSHOT_END}, "3200"},
-    {{.kind = MESSAGE_ENTRIES, .entries = {.list = texts, .count = 2, .commit = 2}}, "3a080a01310a01321002"},
     {{.kind = MESSAGE_SUBMIT, .submit = {.number = 1, .awaited = 2, .request = TEXT(3), .author = {1, 2, "3"}}},
      "4210080110021a01332207080110021a0133"},
     {{.kind = MESSAGE_HEARTBEAT, .heartbeat = {.sent_ms = 1, .applied = 2, .refusing = true, .commit = 4,
@@ -151,19 +150,14 @@ static const struct {
     {{.kind = MESSAGE_SYNC, .sync = {.id = 1, .zxid = 2}}, "5a0408011002"},
     {{.kind = MESSAGE_SYNCED, .sync = {.id = 1, .zxid = 2}}, "620408011002"},
     {{.kind = MESSAGE_STATUS}, "6a00"},
-    {{.kind = MESSAGE_STATUS, .status_request = {.lists_old_clients = true}}, "6a020801"},
-    {{.kind = MESSAGE_STATUS_REPLY, .status = {.min_protocol = 3, .old_hosts = (const uint64_t[]){27}, .old_host_count = 1,
-      .old_sessions = (const uint64_t[]){28}, .old_session_count = 1, .member_count = 1,
-      .members = &(const struct message_member){.has_old_link = true, .old_clients = 14, .old_client_address = TEXT(16),
-                                                .old_client_ns = 17}}},
-     "722c22100000000000000000000000000000000082010c6801700e8201023136880122d00103da01011be201011c"},
+    {{.kind = MESSAGE_STATUS_REPLY, .status = {.min_protocol = 3}}, "7215221000000000000000000000000000000000d00103"},
     {{.kind = MESSAGE_STATUS_REPLY, .status = {.replica = 1, .leader = 2, .epoch = 3, .cluster = {4}, .zxid = 5,
       .digest = 6, .nodes = 7, .data_bytes = 8, .sessions = 9, .mounts = 10, .state_version = 11, .log_bytes = 12,
       .snapshot_zxid = 13, .uptime_ms = 14, .version = TEXT(15), .members = &member, .member_count = 1,
       .notice = TEXT(17), .members_zxid = 18, .queries = 19, .tree_bytes = 20, .tree_limit_bytes = 21,
       .tree_default_bytes = 22, .tree_limit_is_set = true, .zookeeper = 24, .file_limit_bytes = 25}},
-     "726e08011002180322100400000000000000000000000000000028053006380740084809500a580b600c680d700e7a02313582011e0801"
-     "1201321a0133200428093001380740084809500a580b6202000c78018a01023137900112980113a00114a80115b00116b80101c00118c8"
+     "726c08011002180322100400000000000000000000000000000028053006380740084809500a580b600c680d700e7a02313582011c0801"
+     "1201321a013320042809300138074809500a580b6202000c78018a01023137900112980113a00114a80115b00116b80101c00118c8"
      "0119"},
     {{.kind = MESSAGE_RESEND}, "7a00"},
     {{.kind = MESSAGE_DETACH}, "820100"},

@@ -1,4 +1,4 @@
-/* Which protocol version two ends agree on, what a REJECT tells, and when the secrets of a handshake are erased. */
+/* Which HELLO a replica answers, what a REJECT tells, and when the secrets of a handshake are erased. */
 #include "proto/net/link/link_internal.h"
 #include "tests/support/keys.h"
 
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-enum { START_MS = 1000, SENT_MAX = 4, AT_VERSION = 2, AT_TYPE = 3, AT_SEQUENCE = 12 };
+enum { START_MS = 1000, SENT_MAX = 4, AT_TYPE = 3, AT_SEQUENCE = 12 };
 
 struct sent {
     uint8_t at[FRAME_HELLO_BYTES];
@@ -59,20 +59,19 @@ static const uint8_t *on_cluster(void *arg)
     return ((const struct end *)arg)->cluster;
 }
 
-/* A client has sent its HELLOs when this returns. */
-static void open_end(struct end *end, const struct link_keys *keys, unsigned min_protocol)
+/* A client has sent its HELLO when this returns. */
+static void open_end(struct end *end, const struct link_keys *keys)
 {
     const struct link_events events = {end, on_send, on_up, on_down, NULL, on_key, on_cluster};
     link_free(end->link);
-    protocol_set_min(min_protocol);
     *end = (struct end){.link = link_new(end == &client ? LINK_CLIENT : LINK_REPLICA, keys, &events)};
     link_tick(end->link, START_MS);
 }
 
-static void open_both(const struct link_keys *keys, unsigned client_min, unsigned replica_min)
+static void open_both(const struct link_keys *keys)
 {
-    open_end(&client, keys, client_min);
-    open_end(&replica, keys->present ? &replica_key : &no_key, replica_min);
+    open_end(&client, keys);
+    open_end(&replica, keys->present ? &replica_key : &no_key);
 }
 
 static void deliver(struct end *from, const struct end *to)
@@ -101,103 +100,50 @@ enum { KEY_KINDS = 4 };
 
 /* --- versions --- */
 
-static void new_programs_use_version_3_with_any_setting(void **state)
-{
-    (void)state;
-    for (size_t kind = 0; kind < KEY_KINDS; kind++)
-        for (unsigned settings = 0; settings < 4; settings++) {
-            const unsigned client_min = PROTOCOL_OLD + settings % 2;
-            open_both(all_keys[kind], client_min, PROTOCOL_OLD + settings / 2);
-            assert_int_equal(client.count, client_min == PROTOCOL_OLD ? 2 : 1);
-            assert_true(shake_hands());
-            assert_false(link_is_old(client.link) || link_is_old(replica.link));
-            assert_int_equal(link_key(replica.link), all_keys[kind]->name);
-            assert_int_equal(client.code | replica.code, ERR_OK);
-        }
-}
-
-static void an_earlier_client_is_served_until_version_2_ends(void **state)
+static void each_key_opens_a_link_with_one_hello(void **state)
 {
     (void)state;
     for (size_t kind = 0; kind < KEY_KINDS; kind++) {
-        struct old_handshake old;
-        struct seal_keys keys;
-        struct frame reject;
-        open_both(all_keys[kind], PROTOCOL_OLD, PROTOCOL_OLD);
-        old_handshake_begin(&old, all_keys[kind], false);
-        link_receive(replica.link, old.hello, sizeof old.hello, START_MS);
-        assert_int_equal(old_handshake_finish(&old, all_keys[kind], replica.sent[0].at, &keys), ERR_OK);
-        link_establish(client.link, &keys);
-        client.count = 0;
-        link_transmit(client.link, FRAME_CONFIRM, NULL, 0, 0);
-        deliver(&client, &replica);
-        assert_true(link_is_old(replica.link));
-
-        open_both(all_keys[kind], PROTOCOL_OLD, PROTOCOL_VERSION);
-        link_receive(replica.link, old.hello, sizeof old.hello, START_MS);
-        assert_true(frame_read(replica.sent[0].at, replica.sent[0].len, &reject));
-        assert_true(reject_answers(replica.sent[0].at, old.hello));
-        assert_int_equal(reject.rest, ERR_BAD_FORMAT);
-        assert_int_equal(replica.code, ERR_BAD_FORMAT);
+        open_both(all_keys[kind]);
+        assert_int_equal(client.count, 1);
+        assert_true(shake_hands());
+        assert_int_equal(link_key(replica.link), all_keys[kind]->name);
+        assert_int_equal(client.code | replica.code, ERR_OK);
     }
 }
 
-static void a_client_accepts_an_earlier_replica_until_version_2_ends(void **state)
+/* Gives the replica a HELLO of protocol version 2. Its body is never read. */
+static void receive_version_2(uint64_t sequence)
 {
-    (void)state;
-    uint8_t ack[FRAME_ACK_BYTES];
-    struct seal_keys keys;
-    open_end(&client, &team_key, PROTOCOL_OLD);
-    assert_int_equal(client.sent[0].at[AT_TYPE], FRAME_QUIET_HELLO);
-    assert_int_equal(old_handshake_answer(client.sent[1].at, &replica_key, team_key.name, team_public_key, ack, &keys),
-                     ERR_OK);
-    link_receive(client.link, ack, sizeof ack, START_MS);
-    assert_true(link_is_old(client.link));
-
-    open_end(&client, &team_key, PROTOCOL_VERSION);
-    assert_int_equal(client.sent[0].at[AT_TYPE], FRAME_HELLO);
-    memset(ack + AT_SEQUENCE, 0, sizeof(uint64_t)); /* That is the id of the HELLO which the client has not made. */
-    frame_put_checksum(ack, sizeof ack);
-    link_receive(client.link, ack, sizeof ack, START_MS);
-    assert_int_equal(link_state(client.link), LINK_OPENING);
-    assert_int_equal(client.code, ERR_OK);
+    uint8_t hello[96] = {0};
+    frame_write(hello, &(struct frame){.version = 2, .type = FRAME_HELLO, .sequence = sequence});
+    frame_put_checksum(hello, sizeof hello);
+    link_receive(replica.link, hello, sizeof hello, START_MS);
 }
 
-static void a_lost_or_refused_hello_selects_no_version(void **state)
+static void a_client_before_1_8_is_refused(void **state)
 {
     (void)state;
-    uint8_t reject[FRAME_REJECT_BYTES];
-    open_both(&mount_key, PROTOCOL_OLD, PROTOCOL_OLD);
-    link_receive(replica.link, client.sent[1].at, client.sent[1].len, START_MS);
-    assert_int_equal(replica.count, 0);
-
-    reject_write(reject, client.sent[0].at, client.sent[0].len, ERR_BAD_FORMAT, NULL);
-    link_receive(client.link, reject, sizeof reject, START_MS);
-    assert_int_equal(client.code, ERR_BAD_FORMAT);
-    client.count = 0;
-    link_tick(client.link, START_MS + LINK_HANDSHAKE_MS);
-    assert_int_equal(client.count, 2);
-    link_receive(replica.link, client.sent[1].at, client.sent[1].len, START_MS);
-    assert_int_equal(replica.count, 0);
-
-    client.sent[1].at[AT_SEQUENCE] = 0;
-    frame_put_checksum(client.sent[1].at, client.sent[1].len);
-    link_receive(replica.link, client.sent[1].at, client.sent[1].len, START_MS);
-    assert_int_equal(replica.code, ERR_BAD_KEY);
+    struct frame reject;
+    open_both(&mount_key);
+    receive_version_2(0);
+    assert_true(frame_read(replica.sent[0].at, replica.sent[0].len, &reject));
+    assert_true(reject.type == FRAME_REJECT && reject.version == 2);
+    assert_int_equal(reject.rest, ERR_BAD_FORMAT);
+    assert_int_equal(replica.code, ERR_BAD_FORMAT);
 }
 
-static void a_key_without_its_secret_has_only_version_2(void **state)
+static void the_two_hellos_of_1_8_get_one_answer(void **state)
 {
     (void)state;
-    struct link_keys inherited = team_key;
-    sodium_memzero(inherited.secret_key, sizeof inherited.secret_key);
-    assert_false(keys_equal(&inherited, &team_key));
-    open_both(&inherited, PROTOCOL_OLD, PROTOCOL_OLD);
-    assert_int_equal(client.count, 1);
-    assert_true(shake_hands() && link_is_old(replica.link));
-    open_end(&client, &inherited, PROTOCOL_VERSION);
-    assert_int_equal(client.count, 0);
-    assert_int_equal(client.code, ERR_BAD_FORMAT);
+    open_both(&mount_key);
+    client.sent[0].at[AT_TYPE] = FRAME_QUIET_HELLO;
+    frame_put_checksum(client.sent[0].at, client.sent[0].len);
+    deliver(&client, &replica);
+    receive_version_2(PROTOCOL_VERSION);
+    assert_int_equal(replica.count, 1);
+    assert_true(shake_hands());
+    assert_int_equal(replica.code, ERR_OK);
 }
 
 /* --- damage and refusals --- */
@@ -207,7 +153,7 @@ static void no_altered_byte_of_a_handshake_opens_a_link(void **state)
     (void)state;
     for (size_t at = FRAME_HEADER_BYTES; at < FRAME_ACK_BYTES + FRAME_HELLO_BYTES - FRAME_HEADER_BYTES; at++) {
         const bool is_in_hello = at < FRAME_HELLO_BYTES;
-        open_both(&team_key, PROTOCOL_VERSION, PROTOCOL_VERSION);
+        open_both(&team_key);
         struct sent *hello = &client.sent[0], *ack = &replica.sent[0];
         if (is_in_hello) { /* The hint and the checksum are no protection, so they are made to fit. */
             uint8_t hint[crypto_generichash_BYTES_MIN];
@@ -231,7 +177,7 @@ static void a_reject_for_no_hello_is_ignored(void **state)
 {
     (void)state;
     uint8_t reject[FRAME_REJECT_BYTES];
-    open_both(&mount_key, PROTOCOL_VERSION, PROTOCOL_VERSION);
+    open_both(&mount_key);
     reject_write(reject, NULL, 0, ERR_BAD_KEY, NULL);
     link_receive(client.link, reject, sizeof reject, START_MS);
     assert_int_equal(client.code, ERR_OK);
@@ -240,7 +186,7 @@ static void a_reject_for_no_hello_is_ignored(void **state)
 
 static int refusal_of(const struct link_keys *keys, const uint8_t *client_cluster, const uint8_t *replica_cluster)
 {
-    open_both(keys, PROTOCOL_OLD, PROTOCOL_OLD);
+    open_both(keys);
     client.cluster = client_cluster;
     replica.cluster = replica_cluster;
     assert_false(shake_hands());
@@ -264,7 +210,7 @@ static void only_a_stranger_counts_as_another_cluster(void **state)
 static void a_client_without_a_connection_makes_no_hello(void **state)
 {
     (void)state;
-    open_both(&mount_key, PROTOCOL_OLD, PROTOCOL_OLD);
+    open_both(&mount_key);
     assert_true(shake_hands());
     link_set_disconnected(client.link, true);
     link_carrier_lost(client.link, START_MS);
@@ -282,18 +228,18 @@ static void a_client_without_a_connection_makes_no_hello(void **state)
 static void secrets_are_erased_however_a_handshake_ends(void **state)
 {
     (void)state;
-    open_both(&team_key, PROTOCOL_OLD, PROTOCOL_OLD);
+    open_both(&team_key);
     assert_true(shake_hands() && has_no_handshake(&client) && has_no_handshake(&replica));
     link_close(client.link, START_MS);
     deliver(&client, &replica);
     assert_true(sodium_is_zero((const uint8_t *)&client.link->seal, sizeof client.link->seal));
     assert_true(sodium_is_zero((const uint8_t *)&replica.link->seal, sizeof replica.link->seal));
 
-    open_both(&foreign_key, PROTOCOL_OLD, PROTOCOL_OLD);
+    open_both(&foreign_key);
     assert_true(!shake_hands() && has_no_handshake(&client) && has_no_handshake(&replica));
 
     for (unsigned ending = 0; ending < 3; ending++) {
-        open_both(&team_key, PROTOCOL_OLD, PROTOCOL_OLD);
+        open_both(&team_key);
         deliver(&client, &replica);
         assert_false(has_no_handshake(&client) || has_no_handshake(&replica));
         link_close(client.link, START_MS);
@@ -329,11 +275,9 @@ static int tear_down(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(new_programs_use_version_3_with_any_setting),
-        cmocka_unit_test(an_earlier_client_is_served_until_version_2_ends),
-        cmocka_unit_test(a_client_accepts_an_earlier_replica_until_version_2_ends),
-        cmocka_unit_test(a_lost_or_refused_hello_selects_no_version),
-        cmocka_unit_test(a_key_without_its_secret_has_only_version_2),
+        cmocka_unit_test(each_key_opens_a_link_with_one_hello),
+        cmocka_unit_test(a_client_before_1_8_is_refused),
+        cmocka_unit_test(the_two_hellos_of_1_8_get_one_answer),
         cmocka_unit_test(no_altered_byte_of_a_handshake_opens_a_link),
         cmocka_unit_test(a_reject_for_no_hello_is_ignored),
         cmocka_unit_test(only_a_stranger_counts_as_another_cluster),

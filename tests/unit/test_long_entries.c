@@ -448,7 +448,7 @@ static double apply_in_parts(struct story *story, struct request request, double
 {
     struct split *split;
     double last_ms = 0;
-    assert_int_equal(split_new(STATE_VERSION, &request, &split), ERR_OK);
+    assert_int_equal(split_new(&request, &split), ERR_OK);
     *parts_ms = 0;
     for (size_t i = 0; i < split_count(split); i++) {
         *parts_ms += last_ms;

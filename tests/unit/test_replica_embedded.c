@@ -63,7 +63,7 @@ static struct client *connect_to(const char *address, const struct link_keys *ke
 {
     char text[256];
     struct client *client;
-    struct client_options options = {.servers = address, .keys = *keys, .op_timeout_ms = 5000};
+    struct client_options options = {.servers = address, .view = "", .keys = *keys, .op_timeout_ms = 5000};
     assert_int_equal(client_open(&options, &client, text, sizeof text), ERR_OK);
     assert_int_equal(client_wait_ready(client, 10000), expected);
     return client;

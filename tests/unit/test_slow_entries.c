@@ -1,5 +1,5 @@
 /* A long backlog of slow entries does not make a process fall silent. A replica answers others meanwhile, and a mount
- * keeps its session. state_apply is wrapped (tests/CMakeLists.txt), so that it takes ENTRY_MS in one thread. */
+ * keeps its session. state_apply and view_install are wrapped (tests/CMakeLists.txt), so that they take ENTRY_MS in one thread. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "replica/view/view_read.h"
 #include "tests/support/client_notes.h"
 #include "tests/support/timed.h"
 
@@ -19,19 +20,32 @@ static pthread_t slow_thread;
 static atomic_bool is_slow; /* slow_thread is set before this flag. */
 static atomic_int applied_slowly;
 
-/* These are the linker's names for the real function and for its wrapper. */
+/* These are the linker's names for the real functions and for their wrappers. */
 void quick_apply(struct state *state, const struct entry *entry, struct result *result,
                  struct changes *changes) __asm__("__real_state_apply");
 void slow_apply(struct state *state, const struct entry *entry, struct result *result,
                 struct changes *changes) __asm__("__wrap_state_apply");
+int quick_install(struct state *view, struct bytes records, struct view_step *step) __asm__("__real_view_install");
+int slow_install(struct state *view, struct bytes records, struct view_step *step) __asm__("__wrap_view_install");
 
-void slow_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
+static void take_time(void)
 {
     if (atomic_load(&is_slow) && pthread_equal(pthread_self(), slow_thread)) {
         nanosleep(&(struct timespec){.tv_nsec = ENTRY_MS * 1000000l}, NULL);
         atomic_fetch_add(&applied_slowly, 1);
     }
+}
+
+void slow_apply(struct state *state, const struct entry *entry, struct result *result, struct changes *changes)
+{
+    take_time();
     quick_apply(state, entry, result, changes);
+}
+
+int slow_install(struct state *view, struct bytes records, struct view_step *step)
+{
+    take_time();
+    return quick_install(view, records, step);
 }
 
 static void slow_down(pthread_t thread)
@@ -123,7 +137,7 @@ static void a_mount_keeps_its_session(void **state)
     mount_wait(&b, has_all);
     atomic_store(&is_slow, false);
     assert_int_equal(mount_make(&b, "third"), ERR_OK);
-    assert_int_equal(atomic_load(&applied_slowly), ENTRIES);
+    assert_true(atomic_load(&applied_slowly) >= ENTRIES);
     assert_true(b.states[CLIENT_SUSPENDED] == 0 && b.states[CLIENT_EXPIRED] == 0);
     mount_close(&b);
     mount_close(&a);

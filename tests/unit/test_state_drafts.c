@@ -63,7 +63,7 @@ static int apply_one(struct story *story, const struct request *request)
 static int apply_range(struct story *story, struct request request, int from, int until)
 {
     struct split *split;
-    int code = split_new(STATE_VERSION, &request, &split);
+    int code = split_new(&request, &split);
     if (split == NULL)
         return code == ERR_OK ? apply_one(story, &request) : code;
     const int count = (int)split_count(split);
@@ -385,7 +385,6 @@ static void an_earlier_version_keeps_its_rules(void **state)
     assert_int_equal(apply_all(story, writing("f", detour, 2)), ERR_TOO_BIG);
     assert_int_equal(limit_files(story, 10000), ERR_INVALID);
     assert_int_equal(apply_all(story, large), ERR_INVALID);
-    assert_true(split_new(OLDER_VERSION, &large, &split) == ERR_OK && split == NULL);
 }
 
 /* --- views --- */
@@ -416,13 +415,13 @@ static size_t catch_up(const struct story *story, struct viewer *viewer)
     return all;
 }
 
-static struct viewer open_viewer(struct story *story, uint32_t version)
+static struct viewer open_viewer(struct story *story, bool may_lack_content)
 {
     const uint64_t writer = story->session;
-    struct viewer viewer = {subscriber_new(subscriptions, story->state, story_session(story, 9), version, NULL, NULL),
+    struct viewer viewer = {subscriber_new(subscriptions, story->state, story_session(story, 9), NULL, NULL),
                             .view = view_new()};
     story->session = writer;
-    if (version == STATE_VERSION)
+    if (may_lack_content)
         subscriber_allow_absent(viewer.subscriber);
     assert_int_equal(subscriber_ask(viewer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 1), ERR_OK);
     catch_up(story, &viewer);
@@ -440,7 +439,7 @@ static void a_view_gets_large_content_in_slices_when_it_asks(void **state)
 {
     struct story *story = *state;
     assert_int_equal(apply_all(story, creation("f", LARGE)), ERR_OK);
-    struct viewer viewer = open_viewer(story, STATE_VERSION);
+    struct viewer viewer = open_viewer(story, true);
     assert_true(data_is_absent(node_data(node_at(viewer.view, "f"))));
     assert_int_equal(subscriber_ask(viewer.subscriber, SUBSCRIBE_CONTENT, story_stat(story, "f").id, 2), ERR_OK);
     catch_up(story, &viewer);
@@ -469,11 +468,11 @@ static void a_listing_leaves_out_large_neighbours(void **state)
     struct story *story = *state;
     assert_int_equal(apply_all(story, creation("small", 4)), ERR_OK);
     assert_int_equal(apply_all(story, creation("a", LIMIT_LISTED_CONTENT_BYTES)), ERR_OK);
-    struct viewer viewer = open_viewer(story, STATE_VERSION);
+    struct viewer viewer = open_viewer(story, true);
     expect_data(viewer.view, "a", noise, LIMIT_LISTED_CONTENT_BYTES);
     close_viewer(&viewer);
     assert_int_equal(apply_all(story, creation("b", LIMIT_BLOCK_BYTES + 1)), ERR_OK);
-    viewer = open_viewer(story, STATE_VERSION);
+    viewer = open_viewer(story, true);
     expect_data(viewer.view, "small", noise, 4);
     assert_true(data_is_absent(node_data(node_at(viewer.view, "a"))));
     assert_true(data_is_absent(node_data(node_at(viewer.view, "b"))));
@@ -486,7 +485,7 @@ static void a_multi_of_many_megabytes_does_not_cut_a_view_off(void **state)
     enum { FILES = sizeof names / sizeof *names };
     struct story *story = *state;
     struct request ops[FILES];
-    struct viewer viewer = open_viewer(story, OLDER_VERSION);
+    struct viewer viewer = open_viewer(story, false);
     for (size_t i = 0; i < FILES; i++)
         ops[i] = creation(names[i], LIMIT_DATA_BYTES - i);
     assert_int_equal(apply_all(story, (struct request){.kind = OP_MULTI, .multi = {ops, FILES}}), ERR_OK);
@@ -501,7 +500,7 @@ static void a_multi_of_many_megabytes_does_not_cut_a_view_off(void **state)
 static struct viewer begin_fetch(struct story *story)
 {
     assert_int_equal(apply_all(story, creation("f", LARGE)), ERR_OK);
-    struct viewer viewer = open_viewer(story, STATE_VERSION);
+    struct viewer viewer = open_viewer(story, true);
     assert_int_equal(subscriber_fetch(viewer.subscriber, story->state, story_stat(story, "f").id, 2), ERR_OK);
     assert_true(subscriber_write_piece(subscriptions, viewer.subscriber, story->state));
     assert_in_range(catch_up(story, &viewer), SUBSCRIBER_PIECE_BYTES, SUBSCRIBER_PIECE_BYTES + KIB);
@@ -570,30 +569,11 @@ static void a_piece_out_of_place_is_refused(void **state)
     close_viewer(&viewer);
 }
 
-static void an_older_view_gets_a_large_file_as_withheld(void **state)
-{
-    struct story *story = *state;
-    struct node_stat stat;
-    assert_int_equal(apply_all(story, creation("f", 10000)), ERR_OK);
-    assert_int_equal(story_make(story, "d", KIND_DIRECTORY), ERR_OK);
-    struct viewer viewer = open_viewer(story, OLDER_VERSION);
-    for (const char *path = "f"; path != NULL; path = *path == 'f' ? "d" : NULL) {
-        assert_int_equal(replace(story, path, 0, LARGE), ERR_OK);
-        catch_up(story, &viewer);
-        node_stat(node_at(viewer.view, path), &stat);
-        assert_true(stat.size == 0 && stat.withheld == (*path == 'f'));
-        assert_int_equal(resize(story, path, 20000), ERR_OK);
-        catch_up(story, &viewer);
-        expect_data(viewer.view, path, noise, 20000);
-    }
-    close_viewer(&viewer);
-}
-
 static void a_writer_is_not_sent_its_own_body(void **state)
 {
     struct story *story = *state;
     assert_int_equal(apply_all(story, creation("f", 0)), ERR_OK);
-    struct viewer writer = {subscriber_new(subscriptions, story->state, story->session, STATE_VERSION, NULL, NULL),
+    struct viewer writer = {subscriber_new(subscriptions, story->state, story->session, NULL, NULL),
                             .view = view_new(), .step.body = data_new(noise + 1, LARGE)};
     subscriber_allow_absent(writer.subscriber);
     assert_int_equal(subscriber_ask(writer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 1), ERR_OK);
@@ -632,7 +612,6 @@ int main(void)
                                        STORY(a_fetch_of_a_removed_file_brings_its_last_content),
                                        STORY(a_piece_out_of_place_is_refused),
                                        STORY(a_multi_of_many_megabytes_does_not_cut_a_view_off),
-                                       STORY(an_older_view_gets_a_large_file_as_withheld),
                                        STORY(a_writer_is_not_sent_its_own_body)};
     noise = mem_alloc(LIMIT_DRAFT_BYTES);
     for (uint32_t i = 0; i < LIMIT_DRAFT_BYTES; i++)

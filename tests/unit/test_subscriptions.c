@@ -228,7 +228,7 @@ static void open_mount(struct run *run, size_t index)
 {
     struct mount *mount = &run->mounts[index];
     *mount = (struct mount){.view = view_new()};
-    mount->subscriber = subscriber_new(run->subscriptions, run->state, index == 2 ? 1 : 0, STATE_VERSION, NULL, NULL);
+    mount->subscriber = subscriber_new(run->subscriptions, run->state, index == 2 ? 1 : 0, NULL, NULL);
     if (takes_content_at_open(index))
         subscriber_allow_absent(mount->subscriber);
     assert_int_equal(
@@ -310,7 +310,7 @@ static struct mount *begin_story(struct run *run, const struct story *story, enu
     *run = (struct run){.state = story->state, .subscriptions = subscriptions_new()};
     *mount = (struct mount){
         .view = view_new(),
-        .subscriber = subscriber_new(run->subscriptions, run->state, story->session, STATE_VERSION, NULL, NULL)};
+        .subscriber = subscriber_new(run->subscriptions, run->state, story->session, NULL, NULL)};
     assert_int_equal(subscriber_ask(mount->subscriber, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
     return mount;
 }

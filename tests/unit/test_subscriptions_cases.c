@@ -39,7 +39,7 @@ static int set_up(void **state)
     assert_int_equal(story_make(rig->story, "out/way/team/a/file", KIND_FILE), ERR_OK);
     rig->subscriptions = subscriptions_new();
     rig->view = view_new();
-    rig->subscriber = subscriber_new(rig->subscriptions, rig->story->state, 0, STATE_VERSION, NULL, NULL);
+    rig->subscriber = subscriber_new(rig->subscriptions, rig->story->state, 0, NULL, NULL);
     subscriber_allow_absent(rig->subscriber);
     return 0;
 }
@@ -90,7 +90,7 @@ static void limit_to(struct rig *rig, const char *path)
     static const uint8_t key[PRINCIPAL_KEY_BYTES] = {9, 9};
     const struct op_grant grant = {.name = {"team", 4}, .at = story_at(path), .key = {key, sizeof key}};
     apply(rig, (struct request){.kind = OP_GRANT, .grant = grant});
-    subscriber_limit(rig->subscriber, state_zxid(rig->story->state), true);
+    subscriber_limit(rig->subscriber, state_zxid(rig->story->state));
 }
 
 /* --- the mount --- */

@@ -149,8 +149,8 @@ static void ask(struct run *run, enum subscription_kind kind, uint64_t id)
 static void begin(struct run *run)
 {
     run->view = view_new();
-    run->subscriber = subscriber_new(run->subscriptions, run->state, 0, STATE_VERSION, NULL, NULL);
-    subscriber_limit(run->subscriber, run->principal, true);
+    run->subscriber = subscriber_new(run->subscriptions, run->state, 0, NULL, NULL);
+    subscriber_limit(run->subscriber, run->principal);
     ask(run, run->begun++ % 2 == 0 ? SUBSCRIBE_ALL : SUBSCRIBE_NAMES, ROOT_ID);
 }
 

@@ -416,16 +416,6 @@ static void the_end_of_a_link_ends_its_feed(void **unused)
     assert_true(was_asked(ZAB_UNFEED));
 }
 
-/* Such a candidate sends no beacons while it saves its epoch. */
-static void a_candidate_of_an_older_release_may_be_silent(void **unused)
-{
-    (void)unused;
-    step((struct zab_event){.kind = ZAB_LINK_UP, .peer = BETTER, .is_older = true});
-    elect(BETTER, BETTER, LAST);
-    pass_time(SLOW_MS);
-    assert_int_equal(zab_role(zab), ZAB_FOLLOWING);
-}
-
 static void a_disk_that_hangs_gets_no_more_beacons(void **unused)
 {
     (void)unused;
@@ -459,7 +449,6 @@ int main(void)
         CASE(only_the_leaders_announced_snapshot_is_installed),
         CASE(the_snapshot_of_a_former_leader_is_not_installed),
         CASE(the_end_of_a_link_ends_its_feed),
-        CASE(a_candidate_of_an_older_release_may_be_silent),
         CASE(a_disk_that_hangs_gets_no_more_beacons),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The section "The link" of proto/README.md is enough to write a client. A Python client that follows that text gives the bytes
-# of proto/link_vectors.txt, opens a link to pactd with each kind of key and protocol version, and finds the rules that the text states.
+# of proto/link_vectors.txt, opens a link to pactd with each kind of key, and finds the rules that the text states.
 # Label: unprivileged
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -10,8 +10,7 @@ HERE=$(dirname "$0")
 VECTORS=$HERE/../../../proto/link_vectors.txt
 KEYS=$WORK/keys
 
-play_version() { python3 -B "$HERE/handshake.py" "$PORT" "$@"; }
-play() { play_version 3,2 "$@"; }
+play() { python3 -B "$HERE/handshake.py" "$PORT" "$@"; }
 vectors_agree() { python3 -B "$HERE/handshake_vectors.py" "$VECTORS" | diff "$VECTORS" -; }
 as_owner() { "$PACT_BIN/pactctl" -s "$SERVERS" ${KEYS:+-k "$KEYS/replica.key"} "$@"; }
 start_leader() {
@@ -45,6 +44,8 @@ while read -r name rule; do
     check "$rule" play "$KEYS/mount.key" "$name"
 done <<'END'
 other_version          another version is refused
+version_2              the version of releases before 1.8.0 is refused
+both_hellos            the two HELLOs of 1.8.0 get one answer
 damaged_hello          a HELLO with a wrong checksum or length is dropped
 repeated_hello         a repeated HELLO gets the same answer, and none once the link is open
 no_confirm             no message is accepted before CONFIRM
@@ -57,11 +58,8 @@ urgent                 URGENT overtakes an unfinished message
 batch                  each message of a BATCH is answered
 silence                a silent link ends
 END
-check "a HELLO with a wrong tag is refused" play_version 3 "$KEYS/mount.key" wrong_tag "$CLUSTER"
-check "a HELLO with a zero point is refused" play_version 3 "$KEYS/mount.key" zero_point "$CLUSTER"
-check "of two HELLOs, that of version 3 is answered" play_version 3 "$KEYS/mount.key" both_hellos
-check "version 2 refuses a wrong mac" play_version 2 "$KEYS/mount.key" wrong_mac
-check "version 2 refuses a HELLO that denies its key" play_version 2 "$KEYS/mount.key" wrong_rest
+check "a HELLO with a wrong tag is refused" play "$KEYS/mount.key" wrong_tag "$CLUSTER"
+check "a HELLO with a zero point is refused" play "$KEYS/mount.key" zero_point "$CLUSTER"
 
 check "a new seed is made" as_owner keygen --after "$KEYS/replica.key" "$WORK/next"
 stop_pactd
@@ -69,10 +67,6 @@ start_leader --key "$WORK/next/replica.key"
 for key in next/replica keys/replica keys/mount keys/team; do
     check "$key.key gets the status of a replica with two seeds" play "$WORK/$key.key" status
 done
-stop_pactd
-start_leader --key "$WORK/next/replica.key" --min-protocol 3
-check "min-protocol 3 refuses version 2" play_version 2 "$KEYS/mount.key" refused 24
-check "and serves version 3" play_version 3 "$KEYS/mount.key" both_hellos
 stop_pactd
 
 KEYS='' DATA=$WORK/keyless

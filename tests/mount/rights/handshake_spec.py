@@ -13,6 +13,7 @@ from dissononce.extras.dh.dangerous.dh_nogen import NoGenDH
 from dissononce.extras.meta.protocol.factory import NoiseProtocolFactory
 
 QUIET_HELLO, HELLO, HELLO_ACK, REJECT, CONFIRM, DATA, URGENT, PING, CLOSE, BATCH = range(10)
+VERSION = 3
 PROLOGUE = b'pactfs link 3'
 HEADER = struct.Struct('<2sBBQQQI')
 STATUS_REQUEST = bytes.fromhex('6a00')
@@ -98,7 +99,7 @@ def unseal(key, frame):
     return ChaCha20Poly1305(key).decrypt(bytes(4) + frame[12:20], frame[32:], frame[:32])
 
 
-# --- protocol version 3 ---
+# --- the handshake ---
 
 def noise_state(prologue, secret, responder, psk, ephemeral):
     """Returns the state of an initiator, or that of a responder if `responder` is None."""
@@ -116,11 +117,11 @@ def noise_secrets(key):
 
 def frame_hello(key, message, frame_type=HELLO):
     hint = digest(16, key.S or public(bytes(32)), message)[:8]
-    return with_checksum(pack_header(3, frame_type, sequence=number(hint)) + message)
+    return with_checksum(pack_header(VERSION, frame_type, sequence=number(hint)) + message)
 
 
 def frame_ack(hello, message):
-    return with_checksum(pack_header(3, HELLO_ACK, sequence=number(hello[32:40])) + message)
+    return with_checksum(pack_header(VERSION, HELLO_ACK, sequence=number(hello[32:40])) + message)
 
 
 def make_ack(key, s, hello, link, r):
@@ -132,7 +133,6 @@ def make_ack(key, s, hello, link, r):
 
 class Handshake:
     """The client's side. `hello` is its first frame, and `finish` checks the answer."""
-    version = 3
 
     def __init__(self, key, e):
         secret, psk = noise_secrets(key)
@@ -145,30 +145,3 @@ class Handshake:
         to_replica, to_client = self.state.read_message(ack[32:], payload)
         assert ack == frame_ack(self.hello, ack[32:]) and payload[8:] == bytes(8)
         return Derived(number(payload[:8]), to_replica._key, to_client._key)
-
-
-# --- protocol version 2 ---
-
-def sign_old_hello(key, hello):
-    mac = digest(16, kdf(32, key.psk, 1, b'pactlink'), hello[:20] + bytes(8) + hello[28:80])
-    return with_checksum(hello[:80] + mac)
-
-
-class OldHandshake:
-    version = 2
-
-    def __init__(self, key, e, nonce, sequence=0):
-        self.key, self.e = key, e
-        self.hello = sign_old_hello(key, pack_header(2, HELLO, key.name, sequence, rest=key.S is not None) + nonce + public(e))
-
-    def master(self, ack):
-        es = dh(self.e, self.key.S) if self.key.S else bytes(32)
-        return digest(32, self.key.psk, dh(self.e, ack[48:80]) + es + self.hello + ack[:20] + ack[28:80])
-
-    def expected_ack(self, link, nonce, R):
-        start = pack_header(2, HELLO_ACK, link, number(self.hello[32:40])) + nonce + R
-        return with_checksum(start + kdf(16, self.master(start), 2, b'pactlink'))
-
-    def finish(self, ack):
-        assert ack == self.expected_ack(header(ack).link, ack[32:48], ack[48:80])
-        return Derived(header(ack).link, *(kdf(32, self.master(ack), i, b'pactlink') for i in (3, 4)))

@@ -28,16 +28,14 @@ def print_results(prefix, **results):
 def print_link(prefix, handshake, ack):
     _, to_replica, to_client = handshake.finish(ack)
     print_results(prefix, HELLO=handshake.hello, HELLO_ACK=ack, to_replica=to_replica, to_client=to_client,
-                  CONFIRM=spec.seal(to_replica, spec.pack_header(handshake.version, spec.CONFIRM, link, 1)),
-                  DATA=spec.seal(to_replica, spec.pack_header(handshake.version, spec.DATA, link, 2), given['message']),
-                  PING=spec.seal(to_client, spec.pack_header(handshake.version, spec.PING, link, 1, 1)))
+                  CONFIRM=spec.seal(to_replica, spec.pack_header(spec.VERSION, spec.CONFIRM, link, 1)),
+                  DATA=spec.seal(to_replica, spec.pack_header(spec.VERSION, spec.DATA, link, 2), given['message']),
+                  PING=spec.seal(to_client, spec.pack_header(spec.VERSION, spec.PING, link, 1, 1)))
 
 
 print(inputs)
 for kind, (key, s) in keys.items():
     print()
     print_results(kind, psk=key.psk, S=key.S)
-    new = spec.Handshake(key, e)
-    print_link(kind, new, spec.make_ack(key, s, new.hello, link, given['r']))
-    old = spec.OldHandshake(key, e, given['client_nonce'])
-    print_link(f'{kind}.2', old, old.expected_ack(link, given['replica_nonce'], spec.public(given['r'])))
+    begun = spec.Handshake(key, e)
+    print_link(kind, begun, spec.make_ack(key, s, begun.hello, link, given['r']))

@@ -8,6 +8,7 @@
 
 #include "proto/codec.h"
 #include "replica/state/apply/apply.h"
+#include "replica/state/old_rules.h"
 #include "tests/support/effort.h"
 #include "tests/support/seed.h"
 #include "tests/support/state_workload.h"

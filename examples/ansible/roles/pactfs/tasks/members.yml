@@ -20,7 +20,7 @@
     {{ pactfs_ctl }} host move {{ pactfs_address | quote }}
   throttle: 1
   when:
-    - pactfs_role == 'replica' and pactfs_own | length > 0
+    - pactfs_can_configure and pactfs_own | length > 0
     - not (pactfs_host.address | pactfs_is_same_address(pactfs_address) and pactfs_own | pactfs_members_at([pactfs_address]))
   changed_when: true
 
