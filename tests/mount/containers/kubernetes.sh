@@ -1,5 +1,5 @@
 #!/bin/bash
-# examples/kubernetes upgrades an installation of 1.4.0 on a real cluster with one node. While a program writes to the node's mount,
+# examples/kubernetes upgrades the last release on a real cluster with one node. While a program writes to the node's mount,
 # pods are deleted, evicted and updated, and come back with other addresses. No acknowledged write is lost.
 # The commands of the installation come from docs/kubernetes.md.
 # Label: soak
@@ -8,7 +8,7 @@
 # shellcheck source=tests/mount/containers/kubernetes.common
 . "$(dirname "$0")/kubernetes.common"
 cd "$(dirname "$0")/../../.." || exit 1
-RELEASE=ff5f721e TREE=/mnt/pactfs/pact
+RELEASE=$(<tests/released/last) TREE=/mnt/pactfs/pact
 
 node() { on node1 "$@"; }
 in_replica() { k exec "pactd-$1" -- "${@:2}"; }
@@ -50,21 +50,21 @@ nothing_is_lost() { node env -C "$TREE/load" sh -c 'sync . && xargs cat </share/
 
 # --- installation ---
 
-released=$(tests/released/build $RELEASE) || skip "release 1.4.0 cannot be built"
+released=$(tests/released/build "$RELEASE") || skip "the last release cannot be built"
 start_cluster 1
 load_programs local "$released"
 load_programs next "$PACT_BIN"
 tar -c -C "$WORK/layer-next" usr | on control tar -x -C /
-git archive $RELEASE examples/kubernetes | tar -x -C "$SHARE"
+git archive "$RELEASE" examples/kubernetes | tar -x -C "$SHARE"
 
-check "the manifests of 1.4.0 are installed" page 'pactctl keygen' || finish
+check "the manifests of the last release are installed" page 'pactctl keygen' || finish
 check "all pods become ready" settles || finish
 check "no replica had to restart while it waited for its peers" test "$(restarts pactd)" == '0 0 0'
 check "one worker holds the lock and reads its configuration" await working 'greeting = hello'
 in_replica 1 pactctl set /worker/config 'greeting = good morning'
 cp -r examples/kubernetes "$SHARE/examples"
 sed -i 's/newTag: local/newTag: next/' "$SHARE/examples/kubernetes/kustomization.yaml"
-check "today's manifests are applied over those of 1.4.0" kubectl apply -k examples/kubernetes
+check "today's manifests are applied over those of the last release" kubectl apply -k examples/kubernetes
 check "all pods are replaced" settles || finish
 check "the worker reads the configuration from before the upgrade" await working 'greeting = good morning'
 holder=$(working greeting)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The Helm chart and the commands of docs/kubernetes.md work on a real cluster with three nodes. Restricted pods write, watch, hold
 # locks and keep ZooKeeper sessions through upgrades, rollbacks and changes of members. Then a mount, a node and all volumes are lost.
-# The first installation has the chart and the programs of 1.5.0, and is upgraded on full nodes. Commands fail, and are corrected.
+# The first installation has the chart and the programs of the last release, and is upgraded on full nodes. Commands fail, and are corrected.
 # PACT_EARLIER_BIN names other programs to install first.
 # STEPS="NAME …" chooses the steps after the installation.
 # Label: soak
@@ -10,7 +10,7 @@
 # shellcheck source=tests/mount/containers/kubernetes.common
 . "$(dirname "$0")/kubernetes.common"
 
-CHART=examples/helm/pactfs RELEASE=27278d17
+CHART=examples/helm/pactfs RELEASE=$(<"$SOURCES/tests/released/last")
 
 web() { kubectl -n web "$@"; }
 upgrade() { helm -n "$NAMESPACE" upgrade pactfs "$CHART" --reuse-values "$@"; }
@@ -135,7 +135,7 @@ job_has_tried() {
 
 prepare_cluster() {
     local earlier
-    earlier=${PACT_EARLIER_BIN:-$("$SOURCES/tests/released/build" "$RELEASE")} || skip "release 1.5.0 cannot be built"
+    earlier=${PACT_EARLIER_BIN:-$("$SOURCES/tests/released/build" "$RELEASE")} || skip "the last release cannot be built"
     debian_tar busybox bookworm --variant=extract --include=busybox-static
     start_cluster 3
     load_programs local "$earlier"
@@ -151,7 +151,7 @@ prepare_cluster() {
 install_chart() {
     rm -r "${SHARE:?}/$CHART"
     git -C "$SOURCES" archive "$RELEASE" "$CHART" | tar -x -C "$SHARE"
-    check "the chart of 1.5.0 is installed" page 'install pactfs' || finish
+    check "the chart of the last release is installed" page 'install pactfs' || finish
     FIRST_KEYS=$(keys)
     check "no replica has restarted" test "$(restarts pactd)" == '0 0 0'
     check "TLS is switched on" page zookeeper-tls
@@ -210,9 +210,9 @@ upgrade_programs() {
     check "the old program serves each mount" runs_programs_of local
 
     fill_nodes
-    check "the upgrade is repeated with the values of 1.5.0" upgrade --set image.tag=next --wait
+    check "the upgrade is repeated with the values of the last release" upgrade --set image.tag=next --wait
     nobody_notices "the second upgrade"
-    check "without the pin, the state version rises" await has_newest_state_version
+    check "without the pin, the state version is the newest" await has_newest_state_version
     check "replicas and mounts restart together" upgrade --set 'replica.podAnnotations.round=two,mount.podAnnotations.round=two' --wait
     nobody_notices "the third upgrade"
     check "again only the ballast has made room" test "$(evicted)" == ballast

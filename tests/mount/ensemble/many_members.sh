@@ -1,9 +1,8 @@
 #!/bin/bash
-# An ensemble takes more than 16 members, but not while its state version admits replicas of an earlier release.
+# An ensemble takes more than 16 members.
 # shellcheck source=tests/mount/support/members.common
 . "$(dirname "$0")/../support/members.common"
 last=$(limit 64 17)
-version_is() { [[ $(ctl --json status) == *"\"state_version\":$1,"* ]]; }
 lists() { [[ $(status_of "$1" | grep -o '{"id":' | wc -l) == "$2" ]]; } # ID COUNT
 add_observer() {
     place
@@ -15,15 +14,8 @@ stop_observers() {
     for id in "${!REPLICA_PIDS[@]}"; do ((id == 1)) || stop_replica "$id"; done
 }
 
-start_ensemble 1 --state-version 13
+start_ensemble 1
 for id in {2..16}; do add_observer "$id"; done
-place
-check "at state version 13, a 17th member is refused" ctl_refuses "more members" 1 member add "17=$PLACE" --observer
-check "the list stays as it was" lists 1 16
-
-stop_replica 1
-start_replica 1
-eventually version_is "$(newest_version)" || fail "the state version is not raised"
 # Every member links to every other, so about 45 replicas saturate two processors. The load grows with the square of their number.
 together=$last
 if ((last == 64 && $(nproc) < 8)); then

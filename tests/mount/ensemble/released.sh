@@ -1,7 +1,7 @@
 #!/bin/bash
 # Today's programs open the data that released programs wrote, and lose nothing. The data comes from one replica and
-# from three, which SIGKILL ended with sessions, locks and a torn log. It is checked at its own state version, at the
-# newest one, and after one more restart. tests/released/make writes the data.
+# from three, which SIGKILL ended with sessions, locks and a torn log. Its snapshots, and its whole log under the old rules,
+# must each give the recorded digest. The tree is then served, also after a restart. tests/released/make writes the data.
 . "$(dirname "$0")/../support/lib.sh"
 . "$(dirname "$0")/../../released/describe.sh"
 released=$(realpath "$(dirname "$0")/../../released")
@@ -23,11 +23,12 @@ for archive in "$released"/*/*.tar.xz; do
     replicas=$(find "$WORK" -maxdepth 1 -name 'data-*' | wc -l)
     check "its last entry is torn" grep -qa user.torn "$WORK/data-1"/log-*
 
-    start_ensemble "$replicas" --state-version "$(<"$WORK/state-version")"
-    same "opened"
-    check "at its own state version" version_is "$(<"$WORK/state-version")"
-    stop_mount "$WORK/m"
-    stop_ensemble
+    digest=$(<"${archive%.tar.xz}.digest")
+    cp -r "$WORK/data-1" "$WORK/copy"
+    check "its last snapshot and the later entries give the digest" test "$("$released/digest" "$WORK/copy")" = "$digest"
+    rm "$WORK"/copy/snapshot-*
+    check "so does its whole log" test "$("$released/digest" "$WORK/copy")" = "$digest"
+    rm -r "$WORK/copy"
 
     start_ensemble "$replicas"
     check "raised to today's" eventually version_is "$(newest_version)"

@@ -7,7 +7,7 @@
 a=$WORK/a
 KEYS=$WORK
 "$PACT_BIN/pactctl" keygen "$WORK" >/dev/null
-start_ensemble 3 --log-level info --state-version 5 --silence 300 --snapshot-every 1000
+start_ensemble 3 --log-level info --state-version 18 --silence 300 --snapshot-every 1000
 start_mount "$a"
 
 # prints NAME EXPECTED COMMAND...: exits with 0 and prints just that ("*" is anything)

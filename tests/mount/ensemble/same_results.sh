@@ -10,7 +10,7 @@
 here=$(realpath "$(dirname "$0")")
 cd "$WORK" || exit 1
 
-PACT_RELEASED='' find_released "${FROM_REVISION:-$(<"$here/../../released/last")}" || skip "$RELEASED"
+PACT_RELEASED='' find_released "${FROM_REVISION:-}" || skip "$RELEASED"
 cc -D_GNU_SOURCE -I "$RELEASED/.." -o apply_released "$here/same_results/apply_entries.c" \
     -Wl,--start-group "$RELEASED"/libpact_*.a -Wl,--end-group -lprotobuf-c -lxxhash || fail "the release's state machine cannot be linked"
 version=$(./apply_released version)

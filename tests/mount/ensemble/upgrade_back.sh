@@ -1,6 +1,7 @@
 #!/bin/bash
 # The way back of docs/upgrade.md: from the last release to today's programs with a pinned state version, and back again.
 # Replicas are restarted and mounts are reloaded, while three hosts write. One lock is held all the time, and has a waiter.
+# The pactctl of both releases works at each step, and a mount with a granted key goes along.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/separate_hosts.common
 . "$(dirname "$0")/../support/separate_hosts.common"
@@ -11,9 +12,17 @@
 # shellcheck source=tests/mount/ensemble/upgrade.common
 . "$(dirname "$0")/upgrade.common"
 
-find_released "$(<"$HERE/../../released/last")" || skip "$RELEASED"
+find_released || skip "$RELEASED"
 
 is_still_held() { not on c flock -n "$WORK/c/lock" true && sync "$B" && has_waiters "$B" 1 && not test -e "$WORK/granted"; }
+
+commands_work() {
+    local PACT_BIN
+    for PACT_BIN in "$RELEASED" "$new"; do
+        eventually ctl health --strict && ctl status >"$WORK/said" && ctl hosts &>>"$WORK/said" && ctl backup - >/dev/null &&
+            ctl log /team >/dev/null && not grep -E '^protocol 2|marked old' "$WORK/said" || return
+    done
+}
 
 change_release() { # PROGRAMS
     local i name release
@@ -21,6 +30,7 @@ change_release() { # PROGRAMS
     for i in 1 2 3; do
         replace $i "$1" "replica $i runs $release" --state-version "$pinned"
         check "replica $i runs $release: the lock is held, and its waiter waits" is_still_held
+        check "replica $i runs $release: the pactctl of both releases works" commands_work
     done
     install_program "$1/pactfs"
     for name in a b c; do
@@ -29,17 +39,24 @@ change_release() { # PROGRAMS
         check "mount $name writes on" goes_on "$WORK/$name" $name
         check "mount $name runs $release: the lock is held, and its waiter waits" is_still_held
     done
+    check "the team's mount is reloaded" on team "$PROGRAM" --reload "$WORK/team"
+    check "the team's mount writes on" goes_on "$WORK/team" team
+    check "the mounts run $release: the pactctl of both releases works" commands_work
     check "the state version is still $pinned" versions_are "$pinned"
 }
 
 use "$RELEASED"
+KEYS=$WORK/keys
+ctl keygen "$KEYS" >/dev/null
 start_ensemble 3
+eventually ctl mkdir -p /team && ctl grant --key-out "$WORK/team.key" team /team rw >/dev/null || fail "no key is granted"
 install_program "$RELEASED/pactfs"
 use "$WORK/bin"
-for name in a b c; do new_host $name; done
+for name in a b c team; do new_host $name; done
 for name in a b c; do mount_on $name -o "$PATIENT"; done
+KEYS='' mount_on team -o "$PATIENT,key=$WORK/team.key,root=/team"
 use "$new"
-for name in a b c; do
+for name in a b c team; do
     begin_writing "$WORK/$name" $name
     eventually test -s "$WORK/$name/numbers-$name" || fail "nothing is written"
 done
@@ -63,9 +80,10 @@ echo >"$WORK/go"
 check "the holder was never fenced" wait "$holder"
 check "the waiter gets the lock" wait "$waiter"
 check "and sees the holder's last write" grep -x kept "$WORK/granted"
-for name in a b c; do end_writing "$WORK/$name" $name; done
+for name in a b c team; do end_writing "$WORK/$name" $name; done
 check "no write failed" not cat "$WORK/failed"
-for name in a b c; do stop_mount "$WORK/$name"; done
+for name in a b c team; do stop_mount "$WORK/$name"; done
+check "no replica has refused a link" not grep -E 'turned away|incompatible' "$WORK"/replica-?.log
 check "all replicas have the same digest" eventually same_digests
 for i in 1 2 3; do
     for name in a b c; do check "replica $i has every write of $name" has_all $i $name; done

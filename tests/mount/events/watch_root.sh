@@ -1,6 +1,5 @@
 #!/bin/bash
-# pactctl watch -r / follows a view, and not the log. It reports each change once: across a new state version, across a reconnect,
-# and with granted keys. Below state version 15 it still follows the log.
+# pactctl watch -r / follows a view, and not the log. It reports each change once: across a reconnect, and with granted keys.
 # This test runs without reloads, because its watchers use no mount.
 # Label: delays
 # shellcheck source=tests/mount/support/lib.sh
@@ -17,11 +16,10 @@ begin() { # NAME KEY
     WATCHERS[$1]=$!
     started "$1.said" $! ^watching "the watcher $1"
 }
-has_version() { ctl status | grep "state version $1"; }
-restart_at() { # STATE-VERSION
+restart() {
     [[ ! $PACTD_PID ]] || stop_pactd
-    start_pactd --key "$KEYS/replica.key" --state-version "$1"
-    eventually has_version "$1"
+    start_pactd --key "$KEYS/replica.key"
+    eventually ctl sync
 }
 
 # reports LINES NAME...: each of those watchers has printed exactly these lines since the last call
@@ -37,12 +35,12 @@ reports() {
 }
 received() { ss -Htinp | grep -A1 "pid=${WATCHERS[$1]}," | grep -oP 'bytes_received:\K[0-9]+'; }
 
-restart_at 14
+restart
 begin early full
 ctl mkdir /team /other
 reports $'created /team\ncreated /other' early
 
-restart_at 16
+restart
 ctl grant --key-out reader.key reader / r >/dev/null || fail "grant"
 ctl grant --key-out team.key team /team r >/dev/null || fail "grant"
 timeout 60 "$PACT_BIN/pactctl" -s "$SERVERS" -k team.key watch -r /
@@ -54,18 +52,17 @@ reports $'created /other/file\ncreated /team/file' early full reader
 
 echo "# a request that fails is in the log, but in no view"
 SIZE=100000
-declare -A before=([early]=$(received early) [full]=$(received full))
+before=$(received full)
 check "the request fails" not ctl txn - <<<"create /other/file $(head -c $SIZE /dev/zero | tr '\0' x)"
 ctl set /team/file two
 reports 'changed /team/file' early full reader
 ctl mkdir /team/next
 reports 'created /team/next' early full reader
-check "the watcher that began at state version 14 has received it" test $(($(received early) - before[early])) -gt $SIZE
-check "the watcher that began later has not" test $(($(received full) - before[full])) -lt $((SIZE / 10))
+check "the watcher has not received it" test $(($(received full) - before)) -lt $((SIZE / 10))
 
-echo "# a new state version, and changes during a reconnect"
+echo "# changes during a reconnect"
 freeze "${WATCHERS[@]}"
-restart_at "$(newest_version)"
+restart
 ctl mkdir /team/brief && ctl rm /team/brief && ctl rm /other/file && ctl mkdir /team/last
 kill -CONT "${WATCHERS[@]}"
 reports $'created /team/brief\ndeleted /team/brief\ndeleted /other/file\ncreated /team/last' early full reader
@@ -77,7 +74,7 @@ done
 reports "$(sed 's/^create -d/created/' made)" full
 begin late full
 freeze "${WATCHERS[@]}"
-restart_at "$(newest_version)"
+restart
 ctl rm /other/9/1000 && ctl mkdir /other/9/999/new
 kill -CONT "${WATCHERS[@]}"
 ctl mkdir /other/1/1/new

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Rules 1 and 11 of WRITING hold with older replicas, with a granted key, and on a host whose clock is wrong.
+# Rules 1 and 11 of WRITING hold with a granted key, and on a host whose clock is wrong.
 # Label: delays
 # shellcheck source=tests/mount/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -36,27 +36,25 @@ judge() { # WHAT
 reload_mount() { "$PACT_BIN/pactfs" --reload "$a"; }
 kill_worker() { kill -9 "$(worker_of "$(mount_pid "$a")")"; }
 
-for version in 14 "$(newest_version)"; do
-    KEYS=$WORK/keys-$version
-    "$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null || fail "no keys"
-    DATA=$WORK/data-$version start_pactd --state-version "$version" --key "$KEYS/replica.key"
-    start_mount "$b"
-    mkdir "$b/d"
-    ctl grant --key-out "$KEYS/team.key" team /d rw >/dev/null || fail "no grant"
-    team=$KEYS/team.key
-    KEYS='' start_mount "$a" -o "key=$team"
-    judge "with a granted key at state version $version"
-    for offset in +1h -1h; do
-        LD_PRELOAD=$preload FAKETIME=$offset FAKETIME_DONT_FAKE_MONOTONIC=1 start_mount "$a"
-        judge "with the clock at $offset and state version $version"
-    done
-    for renew in reload_mount kill_worker; do
-        [[ $renew != kill_worker ]] || needs resent_calls || continue
-        LD_PRELOAD=$preload FAKETIME=+1h FAKETIME_DONT_FAKE_MONOTONIC=1 start_mount "$a"
-        $renew || fail "$renew has failed"
-        judge "with a wrong clock after $renew at state version $version"
-    done
-    stop_mount "$b"
-    stop_pactd
+KEYS=$WORK/keys
+"$PACT_BIN/pactctl" keygen "$KEYS" >/dev/null || fail "no keys"
+start_pactd --key "$KEYS/replica.key"
+start_mount "$b"
+mkdir "$b/d"
+ctl grant --key-out "$KEYS/team.key" team /d rw >/dev/null || fail "no grant"
+team=$KEYS/team.key
+KEYS='' start_mount "$a" -o "key=$team"
+judge "with a granted key"
+for offset in +1h -1h; do
+    LD_PRELOAD=$preload FAKETIME=$offset FAKETIME_DONT_FAKE_MONOTONIC=1 start_mount "$a"
+    judge "with the clock at $offset"
 done
+for renew in reload_mount kill_worker; do
+    [[ $renew != kill_worker ]] || needs resent_calls || continue
+    LD_PRELOAD=$preload FAKETIME=+1h FAKETIME_DONT_FAKE_MONOTONIC=1 start_mount "$a"
+    $renew || fail "$renew has failed"
+    judge "with a wrong clock after $renew"
+done
+stop_mount "$b"
+stop_pactd
 finish

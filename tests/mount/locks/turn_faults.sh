@@ -5,8 +5,6 @@
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/locks/actors.common
 . "$(dirname "$0")/actors.common"
-# shellcheck source=tests/mount/support/released.common
-. "$(dirname "$0")/../support/released.common"
 a=$WORK/a b=$WORK/b PROGRAM=$WORK/bin/pactfs
 install_program() { install -D "$1/pactfs" "$PROGRAM.new" && mv "$PROGRAM.new" "$PROGRAM"; }
 reload() { on "$1" "$PACT_BIN/pactfs" --reload "$WORK/$1"; }
@@ -118,68 +116,6 @@ check "the first entry gets its turn" ends_with a2 OK
 check "the unlocked entry is removed" eventually has_entries b held 0
 does a1 'unlock()'
 does a2 'unlock()'
-
-has_release() { find_released "$1" && [[ $("$RELEASED/pactfs" --version) == *" $2" ]]; } # REVISION NUMBER
-reload_to() { install_program "$1" && reload a; }
-
-echo "# release 1.7.0, which grants no turn to fcntl(2)"
-if has_release 2d653258 1.7.0; then
-    for queue in unlocked closed returned; do
-        actor $queue a
-        does $queue "join_to_write('$queue') or lockf()"
-    done
-    does a2 'join_to_write("unlocked")'
-    begins a2 'lockf()'
-    does b1 'join("unlocked")'
-    begins b1 'lock()'
-    does b2 'join("closed")'
-    begins b2 'lock()'
-    check "1.7.0 takes over" reload_to "$RELEASED"
-    check "a waiter in fcntl(2) fails" ends_with a2 ENOTSUP
-    does a2 'close()'
-    check "a write still fails" gets unlocked EINVAL 'os.write(turn, b"x")'
-    check "the holders keep their turns" still_waits b1 b2
-    does closed 'close()'
-    check "  until the close" ends_with b2 OK
-    does unlocked 'lockf(LOCK_UN)'
-    check "  but not until the unlock" still_waits b1
-    does a3 'hold("flocked")'
-    check "today's program takes over again" reload_to "$PACT_BIN"
-    does unlocked 'close()'
-    check "the close frees the turn that was unlocked meanwhile" ends_with b1 OK
-    check "a turn that has outlasted both reloads ends with its unlock" gets returned False 'lockf(LOCK_UN) or os.path.exists(entry)'
-    check "fcntl(2) does not unlock a turn that 1.7.0 has granted" gets a3 True 'lockf(LOCK_UN) or os.path.exists(entry)'
-    check "  but flock(2) does" gets a3 False 'unlock() or os.path.exists(entry)'
-    for name in b1 b2; do does $name 'unlock()'; done
-else
-    leave_out "release 1.7.0 cannot be built"
-fi
-
-echo "# release 1.6.0, which has no turn"
-if [[ ${PACT_SOAK:-} ]] && has_release d010c0b98c1e 1.6.0; then
-    # 1.6.0 crashes when it closes the file of an entry that was gone at the death of a worker.
-    for name in a1 a2 a3; do does $name 'close_all()'; done
-    does a1 'hold("earlier")'
-    fork_actor a1 earlier-heir
-    does a2 'join("earlier")'
-    begins a2 'lock()'
-    does a3 'make("other")'
-    check "1.6.0 takes over" reload_to "$RELEASED"
-    check "its waiters fail" ends_with a2 ENOTSUP
-    check "it has no turn" gets a3 ENOENT 'take(entry + "/.pact/turn")'
-    signal_actor a2 KILL
-    signal_actor a1 KILL
-    check "it keeps the holder's entry for a child" eventually has_entries b earlier 1
-    does a3 'make("earlier")'
-    check "today's program takes over again" reload_to "$PACT_BIN"
-    does a3 'take(entry + "/.pact/turn")'
-    begins a3 'lock()'
-    check "an entry that 1.6.0 has made waits" still_waits a3
-    does earlier-heir 'unlock()'
-    check "  and gets its turn" ends_with a3 OK
-else
-    leave_out "release 1.6.0 is built only with --soak"
-fi
 
 echo "# a lost session"
 boot_far_host c -o session_timeout=6s,outage_wait=2s,lost=none

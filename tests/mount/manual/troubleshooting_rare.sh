@@ -3,7 +3,6 @@
 . "$(dirname "$0")/../support/setup.common"
 # shellcheck source=tests/mount/support/quotes.common
 . "$(dirname "$0")/../support/quotes.common"
-client=$(realpath "$(dirname "$0")/../zookeeper/zookeeper_client.py")
 cd "$WORK" || fail "no directory"
 
 echo "# the saved members"
@@ -66,12 +65,6 @@ if [[ ! ${PACT_SANITIZED:-} ]] && installed faketime; then
     logs_quote replica-1.log 'behind the last entry'
     kill_replica 1
 fi
-
-echo "# an early state version"
-start_pactd --state-version 6 --zookeeper 2181
-printf 'connect\t2181\n' | python3 "$client" &>/dev/null
-logs_quote pactd.log 'until all members support'
-stop_pactd
 
 echo "# members that do not fit"
 rm -r data-?

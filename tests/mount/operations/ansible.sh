@@ -94,16 +94,14 @@ update_library() {
 }
 
 change_settings() {
-    set_variables 'history: 48h, http-locks: true, min-protocol: 3' 'pactfs_min_protocol: 3' 'pactfs_metrics: true' 'pactfs_daily_backup: true' \
+    set_variables 'history: 48h, http-locks: true' 'pactfs_metrics: true' 'pactfs_daily_backup: true' \
         'pactfs_backup_settings: {DIRECTORY: /srv/daily backups}'
     check "a run with new settings succeeds" run
     check "the replicas were restarted one after another" sort -nc <(restart_times)
     for h in "${replicas[@]}"; do
         check "replica $h has the setting" on "$h" grep '^history = 48h' /etc/pactfs/pactd.conf
         check "replica $h serves metrics" serves_metrics "$h"
-        check "replica $h has ended the old handshake" status_has "$h" 'min-protocol = 3'
     done
-    check "so has a host that only mounts" on 4 grep -x PACTFS_MIN_PROTOCOL=3 /etc/pactfs/mount
     check "a mount's metrics are copied" eventually on 4 grep -r ^pactfs_ /var/lib/prometheus/node-exporter
     check "the timer for backups runs" unit_is 1 pactfs-backup.timer active
     check "the first backup is there" on 1 sh -c 'for file in "/srv/daily backups"/*; do pactctl backup --check "$file"; done'

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Hosts with real systemd follow the manual, with the archive. First an ensemble goes from the package of 1.2.0 to the archive,
-# one member at a time, under a writer. Then three new hosts found a cluster, free a stuck lock, and restore a backup.
+# Hosts with real systemd follow the manual, with the archive. First an ensemble goes from the last release's package to the
+# archive, one member at a time, under a writer. Then three new hosts found a cluster, free a stuck lock, and restore a backup.
 # Label: costly downloads alone unsanitized
 # Also after a change of: ^\.package/(install|prepare-host)$
 # shellcheck disable=SC2016,SC2029 # The hosts' shells expand what they are given.
@@ -16,10 +16,10 @@ begin_host() { cp "$ARCHIVE" "$WORK"/old/*.deb "$(disk "$1")/root" && boot "$1";
 make_archive "$WORK/unpacked"
 prepare_with_old_package
 
-echo "# from the package of 1.2.0"
+echo "# from the last release's package"
 for h in 1 2 3 4; do new_host $h && begin_host $h; done
 for h in 1 2 3; do follow $h install.md 'apt-get install'; done
-check "1.2.0 makes a cluster" found_cluster || finish
+check "the last release makes a cluster" found_cluster || finish
 check "the installer refuses the package's files" grep 'belongs to a package' <(ssh a "$(example install.md 'tar -xf') --prefix /usr" 2>&1)
 check "a host installs the archive under another prefix" ssh d "$(example install.md 'tar -xf') --prefix '/opt/a prefix'"
 check "the installer has started nothing" not on 4 pgrep ^pact

@@ -1,6 +1,6 @@
 #!/bin/bash
 # An operator's routine tasks, on separate hosts with the Debian package's programs, while others write through a mount
-# from fstab. The replicas are upgraded one by one (with PACT_SOAK from the first release). Three members become five, a
+# from fstab. The replicas are upgraded one by one (with PACT_SOAK from the last release). Three members become five, a
 # backup is taken, a disk is lost, and a host is replaced by one with another address. All keys are changed, and the
 # backup is restored elsewhere. No acknowledged write is lost or applied twice, and no write takes a second.
 # Label: timed
@@ -79,15 +79,15 @@ for i in 1 2 3; do
     place
     replica_on $i $hosts
 done
-found() { # [OPTION...]
+found() {
     local i
-    for i in 1 2 3; do start_replica $i "$@"; done
+    for i in 1 2 3; do start_replica $i; done
     eventually leader || fail "nobody leads"
 }
 if [[ ${PACT_SOAK:-} ]] && find_released; then
     PACT_BIN=$RELEASED found
 else
-    found --state-version 5
+    found
 fi
 start_mount "$mnt"
 begin_writing

@@ -34,7 +34,7 @@ refuses 2 'data is missing' --id 1 --ensemble $one
 refuses 2 'ensemble is missing' --id 1 --data "$DATA"
 refuses 2 'has no member 2' --id 2 --data "$DATA" --ensemble $one
 refuses 2 'needs a port for its peers' --id 1 --data "$DATA" --ensemble $one,2=127.0.0.1:1:2,3=127.0.0.1:3:4
-refuses 2 '--recover: it needs state version 8' --id 1 --data "$DATA" --ensemble $one --recover --state-version 7
+refuses 2 'cannot serve below state version 18' --id 1 --data "$DATA" --ensemble $one --state-version 17
 refuses 2 'not a number from' --id 1 --data "$DATA" --ensemble $one --state-version $(($(newest_version) + 1))
 for spec in x 1.2 65536 '' host: ::1:2181; do
     refuses 2 '--zookeeper: not \[HOST:\]PORT' --id 1 --data "$DATA" --ensemble $one --zookeeper "$spec"

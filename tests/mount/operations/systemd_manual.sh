@@ -10,7 +10,7 @@
 
 release_of() { "$1/pactd" --version | grep -m1 -oE '[0-9]+(\.[0-9]+){2}'; }
 
-prepare_with_old_package "$(<"$(dirname "$0")/../../released/last")"
+prepare_with_old_package
 "$RELEASED/pactctl" keygen "$WORK/keys" >/dev/null
 for h in 1 2 3 4; do
     new_host $h
@@ -56,8 +56,7 @@ for h in 1 2 3 4; do
     ((h == 4)) || on $h systemctl restart pactd
     check "all voters lead or follow" eventually all_vote
 done
-for h in 1 2 4; do follow $h upgrade.md 'pactfs --reload'; done
-follow 3 reference/earlier-upgrades.md 'restart pactfs@'
+for h in 1 2 3 4; do follow $h upgrade.md 'pactfs --reload'; done
 for h in 1 2 3; do check "the pin has let replica $h go back" status_has $h "version $(release_of "$RELEASED"),"; done
 check "all mounts run the last release" all_mounts_run "$(release_of "$RELEASED")"
 writer_goes_on "after the rollback"

@@ -7,7 +7,7 @@
 # shellcheck source=tests/mount/operations/nspawn.common
 . "$(dirname "$0")/nspawn.common"
 
-prepare_with_old_package "$(<"$(dirname "$0")/../../released/last")"
+prepare_with_old_package
 for h in 1 2; do
     new_host $h
     cp "$WORK"/old/*.deb "$(disk $h)/root/old.deb"

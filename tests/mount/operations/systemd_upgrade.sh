@@ -1,7 +1,6 @@
 #!/bin/bash
-# The package of an earlier release on a host with real systemd, set up as its manual says. The host is upgraded, rolled
+# The package of the last release on a host with real systemd, set up as its manual says. The host is upgraded, rolled
 # back while state-version holds the ensemble, upgraded again and rebooted, as in UPGRADES in pactfs-operations(7).
-# PACT_RELEASED_PACKAGE may name that package. Otherwise it is built from the repository's history.
 # Label: soak
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/operations/nspawn.common
@@ -9,12 +8,6 @@
 # shellcheck source=tests/mount/support/released.common
 . "$(dirname "$0")/../support/released.common"
 
-old=${PACT_RELEASED_PACKAGE:-}
-if [[ ! $old ]]; then
-    PACT_RELEASED='' find_released d47261b || skip "$RELEASED"
-    (cd "$RELEASED" && cpack) >"$WORK/said" 2>&1 || fail "the earlier package is not made"
-    old=$(echo "$RELEASED"/pactfs_*.deb)
-fi
 state_version() { on 1 pactctl -s 10.0.0.1:7181 --json status | sed -nE 's/.*"state_version":([0-9]+).*/\1/p'; }
 runs_version() { [[ $(on 1 pactctl -s 10.0.0.1:7181 --json status) == *"\"version\":\"$1\""* ]]; }
 state_version_is() { [[ $(state_version) == "$1" ]]; }
@@ -26,10 +19,9 @@ check_step() {
     check "$1, no write is lost, and the .path unit works" eventually app_has 1 "$(<"$WORK/steps")"
 }
 
-prepare_hosts
-add_libraries_of "$old"
+prepare_with_old_package
 new_host 1
-cp "$old" "$(disk 1)/root/old.deb"
+cp "$WORK"/old/*.deb "$(disk 1)/root/old.deb"
 boot 1
 check "the earlier release is set up" on 1 sh -ec 'dpkg -i /root/old.deb
     pactctl keygen /etc/pactfs
@@ -46,6 +38,7 @@ echo "state-version = $held" >>"$(disk 1)/etc/pactfs/pactd.conf"
 cp "$(disk 1)/etc/pactfs/pactd.conf" "$WORK/pactd.conf"
 check "the upgrade asks no question" on 1 dpkg -i /root/pactfs.deb </dev/null
 check "the upgrade keeps the configuration" cmp "$WORK/pactd.conf" "$(disk 1)/etc/pactfs/pactd.conf"
+check "the replica restarts" on 1 systemctl restart pactd
 check "the new replica runs" eventually runs_version "$("$PACT_BIN/pactd" --version | cut -d " " -f 2)"
 check_step "with the old mount"
 check "the mount restarts" on 1 systemctl restart pactfs@mnt-pact
@@ -53,12 +46,13 @@ check_step "with the new mount"
 check "the state version is held at $held" state_version_is "$held"
 
 check "the rollback asks no question" on 1 dpkg -i /root/old.deb </dev/null
+check "the replica restarts again" on 1 systemctl restart pactd
 check_step "after the rollback"
-check "the old replica runs" eventually runs_version 0.1.0
+check "the old replica runs" eventually runs_version "$("$RELEASED/pactd" --version | cut -d " " -f 2)"
 
 check "the second upgrade works" on 1 dpkg -i /root/pactfs.deb </dev/null
 on 1 sh -c "sed -i '/^state-version/d' /etc/pactfs/pactd.conf && systemctl restart pactd"
-check "without the pin the state version rises" eventually state_version_is "$(newest_version)"
+check "without the pin the state version is the newest" eventually state_version_is "$(newest_version)"
 shut_down 1
 boot 1
 check_step "after a reboot"

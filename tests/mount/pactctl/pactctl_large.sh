@@ -56,12 +56,4 @@ check "that import has changed nothing" test "$(ctl export / - | sha256sum)" = "
 ctl limits file=default >/dev/null
 check "the default can be restored" limit_is 16777216
 stop_pactd
-
-echo "# before state version 13"
-DATA=$WORK/old start_pactd --state-version 12
-check "the limit is 1 MiB" limit_is 1048576
-check "a large file is refused" ctl_refuses 'larger than the limit' 1 create /file - <medium
-check "a large import is refused before it begins" ctl_refuses 'nothing was changed' 1 import app.tar /app
-check "the limit cannot be set yet" ctl_refuses 'upgraded' 1 limits file=512K
-stop_pactd
 finish

@@ -40,18 +40,17 @@ echo "$SERVERS" >listed
 for text in 'PACTFS_SERVERS=@' ' PACTFS_SERVERS = "@" \r\n' "PACTFS_SERVERS='@'\n" 'PACTFS_SERVERS=\\\n@\n' 'PACTFS_SERVERS=x:1\nPACTFS_SERVERS=@' \
     'PACTFS_SERVERS=@\nPACTFS_OPTIONS="ro\nPACTFS_SERVERS=x:1"\n' 'PACTFS_SERVERS=@\nA=ro,\\\nPACTFS_SERVERS=x:1\n' \
     '\xef\xbb\xbf# caf\xe9\n;PACTFS_SERVERS=x:1\nOLD_PACTFS_SERVERS=x:1\nPACTFS_SERVERS=@' "PACTFS_SERVERS=file:$WORK/listed" \
-    'PACTFS_MIN_PROTOCOL=9\nPACTFS_MIN_PROTOCOL=\nPACTFS_SERVERS=@'; do
+    'PACTFS_MIN_PROTOCOL=3\nPACTFS_SERVERS=@'; do
     mount_has "$text"
     gives "$text is read" here "$bare" ls
 done
-for name in PACTFS_SERVERS PACTFS_MIN_PROTOCOL; do
-    for line in "export $name=3" "${name,,}=3" "${name//_/-} = 3" "$name: 3" "$name 3" "$name=3 # why" "$name=\"3\" # why" "\xef\xbb\xbf$name=3" \
-        'A=caf\xe9' "# old\\\\\n$name=3"; do
-        mount_has "# first\n$line\n"
-        exits 2 "/etc/pactfs/mount:2: systemd " "$bare" ls
-    done
+name=PACTFS_SERVERS
+for line in "export $name=3" "${name,,}=3" "${name//_/-} = 3" "$name: 3" "$name 3" "$name=3 # why" "$name=\"3\" # why" "\xef\xbb\xbf$name=3" \
+    'A=caf\xe9' "# old\\\\\n$name=3"; do
+    mount_has "# first\n$line\n"
+    exits 2 "/etc/pactfs/mount:2: systemd " "$bare" ls
 done
-iconv -t UTF-16 <<<PACTFS_MIN_PROTOCOL=3 >/etc/pactfs/mount
+iconv -t UTF-16 <<<"$name=3" >/etc/pactfs/mount
 exits 2 "/etc/pactfs/mount: the file is not UTF-8" "$bare" ls
 mount_has 'export PACTFS_SERVERS=x:1\nPACTFS_OPTIONS=ro # why\n'
 gives "a line that the command does not need is no obstacle" here ctl ls

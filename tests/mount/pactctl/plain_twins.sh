@@ -29,7 +29,7 @@ gives "the last output of a job drains" last cat drained
 sync m
 status_is 7 flock m/job ./pactctl lock -n -E 7 "$WORK/m/job" true
 status_is 7 ctl lock "$WORK/m/job" flock -n -E 7 m/job true
-# Release 1.2.0 locks the znode with the whole path.
+# A host without that mount locks the znode with the whole path.
 status_is 7 ctl lock "$WORK/m/job" flock -n -E 7 "m$WORK/m/job" true
 for command in ls stat get mkdir rm log; do
     check "$command notices a path in a mount" grep -q 'did you mean /other?' <(ctl $command "$WORK/m/other" 2>&1)

@@ -9,7 +9,7 @@
 # shellcheck source=tests/mount/support/released.common
 . "$(dirname "$0")/../support/released.common"
 
-find_released "$(<"$HERE/../../released/last")" || skip "$RELEASED"
+find_released || skip "$RELEASED"
 PACT_BIN=$RELEASED start_pactd
 start_mount "$B" -o "$PATIENT"
 
@@ -46,28 +46,5 @@ ls -l "$A"/mine/* >/dev/null
 install_program "$PACT_BIN/pactfs"
 check "a mount of the last release is reloaded" reload "$A"
 check "it has not fetched the other team's files" has_fetched_under "$A" 1000000
-stop_mount "$A"
-
-echo "# recipes, with the last release whose mount cannot keep a place without a lock"
-find_released 27278d17 || { leave_out "$RELEASED" && finish; }
-has_locked_place() { grep -qs '^\. flock shared holds' "$A/$1"/0*/.pact/locks; } # QUEUE
-install_program "$PACT_BIN/pactfs"
-mount_installed "$A" "$SERVERS" -o "$PATIENT"
-"$PACT_BIN/pactfs-queue-lock" "$A/before" env -C "$WORK" sh -c ': >runs; exec sleep 1000' &
-jobs=($!)
-eventually test -e "$WORK/runs" || fail "the job does not start"
-"$RELEASED/pactfs-queue-lock" "$A/before" true &
-waiter=$!
-check "today's mount keeps a place without a lock" not has_locked_place before
-install_program "$RELEASED/pactfs"
-check "the mount is reloaded with 1.5.0" reload "$A"
-check "the recipe then takes the lock" eventually has_locked_place before
-"$PACT_BIN/pactfs-queue-lock" "$A/after" sleep 1000 &
-jobs+=($!)
-check "so does a new recipe" eventually has_locked_place after
-check "the recipe of 1.5.0 waits" not has_exited "$waiter"
-kill "${jobs[@]}"
-check "  until the job has ended" wait "$waiter"
-wait "${jobs[@]}"
 stop_mount "$A"
 finish

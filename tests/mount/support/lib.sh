@@ -305,18 +305,22 @@ free_ports() { # COUNT
     echo "$base"
 }
 
-start_ensemble() {
-    local count=$1 base i
-    shift
-    base=$(free_ports $((2 * count)))
+place_ensemble() { # N: chooses the ports, and sets ENSEMBLE and SERVERS
+    local base i
+    base=$(free_ports $((2 * $1)))
     ENSEMBLE='' SERVERS=''
-    for ((i = 1; i <= count; i++)); do
+    for ((i = 1; i <= $1; i++)); do
         CLIENT_PORTS[i]=$((base + 2 * i - 1))
         ENSEMBLE+=${ENSEMBLE:+,}$i=127.0.0.1:$((base + 2 * i - 2)):${CLIENT_PORTS[i]}
         SERVERS+=${SERVERS:+,}127.0.0.1:${CLIENT_PORTS[i]}
     done
-    for ((i = 1; i <= count; i++)); do
-        start_replica "$i" "$@"
+}
+
+start_ensemble() {
+    local i
+    place_ensemble "$1"
+    for ((i = 1; i <= $1; i++)); do
+        start_replica "$i" "${@:2}"
     done
     eventually leader || fail "nobody leads"
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Today's programs go on from the files that release 1.5.0 has written during a switch from ZooKeeper. A replica of 1.4.0 takes no part
-# in a switch. `switch_stored.sh --write` makes switch_stored.tar.xz, which must not change once it is released.
+# Today's programs go on from the files that release 1.5.0 has written during a switch from ZooKeeper.
+# `switch_stored.sh --write` makes switch_stored.tar.xz, which must not change once it is released.
 . "$(dirname "$0")/../support/lib.sh"
 # shellcheck source=tests/mount/support/switch.common
 . "$(dirname "$0")/../support/switch.common"
@@ -48,18 +48,11 @@ check "serving: the way back is open" prints 0 converted convert to 1
 load given-back && check "given-back: the way back can be aborted" prints 0 aborted convert from 1
 serves given-back 5
 
-find_released ff5f721e || { leave_out "$RELEASED" && finish; }
-configure_hosts 3
-for i in 1 2 3; do write_zookeeper $i; done
-switch_hosts from 1 2
-PACT_BIN=$RELEASED start_replica 3
-check "an empty replica of 1.4.0 does not count" eventually grep -q 'replica 3 knows 1 to 16' "$WORK/replica-1.log"
-check "so the others wait" eventually waits_with 1 'these members: 3.'
-stop_members 1 2 3
-check "1.4.0 refuses a converted directory" prints 1 'the snapshot at zxid' \
-    timeout 60 "$RELEASED/pactd" --id 1 --data "$WORK/data-1" --ensemble "$ENSEMBLE"
-for i in 1 2; do convert to $i >/dev/null && start_replica $i; done
-PACT_BIN=$RELEASED start_replica 3
-eventually all_follow && ctl sync >/dev/null && eventually same_digests
-check "a cluster with a member of 1.4.0 is refused" prints 1 'upgrade all members first' convert from 1 -n
+find_released b911d34cae97 || { leave_out "$RELEASED" && finish; }
+configure_hosts 1
+write_zookeeper 1
+PACT_BIN=$RELEASED start_replica 1 --state-version 17
+PACT_BIN=$RELEASED eventually ctl limits file=2M || fail "1.8.0 takes no write"
+stop_members 1
+check "a cluster below state version 18 is refused" prints 1 'upgrade all members first' convert from 1 -n
 finish

@@ -75,18 +75,10 @@ port=$(free_ports 1)
 make_authority authority
 make_certificate authority server /CN=server
 options=(--zookeeper-tls "$port" --zookeeper-cert "$certificates/server.pem" --zookeeper-cert-key "$certificates/server.key")
-start_pactd "${options[@]}" --state-version 12
+start_pactd "${options[@]}"
 begin secure
 zk secure tls "$certificates/authority.pem" >/dev/null
 is "a client connects with TLS" new secure connect "$port"
-is "state version 12 refuses a large value" "error -8" secure put_file create /value "$WORK/large"
-check "the log names the limit" grep -q 'warn .*write that exceeds' "$WORK/pactd.log"
-stop_pactd
-start_pactd "${options[@]}"
-# shellcheck disable=SC2317  # called by eventually
-is_newest() { ctl status -j | grep -q "\"state_version\":$(newest_version)"; }
-eventually is_newest || fail "the state version is not raised"
-is "the client connects again" again secure connect "$port"
 is "a large value passes through TLS" "$large" secure put_file create /value "$WORK/large"
 stop_pactd
 finish

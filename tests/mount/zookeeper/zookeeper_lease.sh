@@ -81,7 +81,7 @@ start_host "$leader"
 judge "a follower's disk hangs in an election"
 speed_up $follower
 
-if find_released "$(<"$here/../../released/last")"; then
+if find_released; then
     PACT_BIN=$RELEASED start_hosts
     follower=$(($(leader) % 3 + 1))
     stop_replica $follower

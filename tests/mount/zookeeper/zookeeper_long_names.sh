@@ -13,24 +13,13 @@ same() { [[ $1 == "$2" ]] || ! printf '%.300s\n' "$1"; }
 gives() { check "$1" same "$(zk a "${@:3}")" "$2"; }
 # hears WHAT EVENTS: the events that the client a has got by now
 hears() { gives "$1" "$2" events_so_far; }
-# shellcheck disable=SC2317  # called by eventually
-is_newest() { ctl status -j | grep -q "\"state_version\":$(newest_version)"; }
 
 url=dubbo%3A%2F%2F$(letters u 300) longest=$(letters n 8192) directory=$(letters d 256) stem=$(letters s 246)
 port=$(free_ports 1) mnt=$WORK/mnt
 begin a
 
-echo "# before state version 13"
-start_pactd --zookeeper "$port" --state-version 12
-gives "a client connects" new connect "$port"
-gives "a long name is refused" "error -8" create "/$url"
-check "the log names the limit" grep -q 'warn .*name that is longer than 255 bytes' "$WORK/pactd.log"
-check "pactctl is refused too" ctl_refuses 'too long' 1 create "/$url"
-stop_pactd
-
 echo "# clients"
 start_pactd --zookeeper "$port"
-eventually is_newest || fail "the state version is not raised"
 zk a connect "$port" >/dev/null
 zk a create /p >/dev/null
 gives "a missing long name is watched" "error -101" exists "/p/$url" watch

@@ -16,9 +16,6 @@ from_afar() {
         kill $! && wait' - "$(mktemp -d "$WORK/afar.XXXXXX")" "$@"
 }
 
-# shellcheck disable=SC2317  # called by eventually
-is_newest() { ctl status -j | grep -q "\"state_version\":$(newest_version)"; }
-
 export PACT_BIN
 check "mntr is refused by default" grep -q whitelist <(from_afar mntr)
 check "a listed command is answered" grep -q zk_znode_count <(from_afar mntr --zookeeper-words 'conf, mntr')
@@ -33,16 +30,14 @@ pactd_refuses 'from 1000 to 604800000' --zookeeper-timeouts 1000-604800001
 
 port=$(free_ports 1)
 begin a
-start_pactd --zookeeper "$port" --state-version 12 --zookeeper-timeouts 1000-86400000
+start_pactd --zookeeper "$port" --zookeeper-timeouts 1000-86400000
 is "a client asks for an hour" new a connect "$port" 3600000
-is "state version 12 allows five minutes" 300000 a negotiated
 is "every ensemble name is accepted by default" "done" a auth ensemble any
 stop_pactd
 
 start_pactd --zookeeper "$port" --zookeeper-ensemble blue,green --zookeeper-timeouts 1000-86400000
-eventually is_newest || fail "the state version is not raised"
 is "the client asks for an hour again" again a connect "$port" 3600000
-is "the newest state version allows the hour" 3600000 a negotiated
+is "the client gets the hour" 3600000 a negotiated
 begin b
 is "another client asks for a week" new b connect "$port" 604800000
 is "the operator's maximum applies" 86400000 b negotiated
