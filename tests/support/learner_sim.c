@@ -23,12 +23,8 @@ void sim_put(struct sim_queue *queue, const struct message *message, const void 
         memcpy(copy->bytes, bytes, len);
     if (message->kind == MESSAGE_SUBMIT)
         copy->message.submit.request = (struct bytes){copy->bytes, len};
-    if (message->kind == MESSAGE_SNAPSHOT_CHUNK)
+    if (message->kind == MESSAGE_RECORDS)
         copy->message.chunk = (struct bytes){copy->bytes, len};
-    if (message->kind == MESSAGE_ENTRIES) {
-        memcpy(copy->entries, bytes, len);
-        copy->message.entries.list = copy->entries;
-    }
     *(queue->last != NULL ? &queue->last->next : &queue->first) = copy;
     queue->last = copy;
 }
@@ -54,7 +50,7 @@ void sim_hang_up(struct sim *sim)
 {
     sim->up = false;
     sim->attachment = SIM_NONE;
-    sim_stop_snapshot(sim);
+    sim->is_subscribed = sim->loads = false;
     sim_empty(&sim->to_replica);
     sim_empty(&sim->to_mount);
 }
@@ -70,7 +66,6 @@ void sim_dial(struct sim *sim)
         nonce[i] = (uint8_t)sim_pick(sim, 256);
     sim->up = true;
     sim->attachment = SIM_FRESH;
-    sim_load_stop(sim);
     learner_up(sim->learner, sim->now_ms, nonce, secret, &sim->output);
     sim_carry_out(sim);
 }
@@ -134,7 +129,6 @@ void sim_begin(struct sim *sim, uint64_t seed)
     sim->now_ms = 1000000;
     sim->epoch = 1;
     sim->state = state_new();
-    sim->tree = state_new();
     const struct learner_options options = {
         .session_timeout_ms = SIM_SESSION_MS, .op_timeout_ms = SIM_OP_MS, .host = {"host", 4}, .noop = {"noop", 5}};
     sim->learner = learner_new(&options, sim->now_ms);
@@ -143,11 +137,9 @@ void sim_begin(struct sim *sim, uint64_t seed)
 void sim_end(struct sim *sim)
 {
     sim_hang_up(sim);
-    sim_load_stop(sim);
     learner_free(sim->learner);
     learner_output_free(&sim->output);
     state_free(sim->state);
-    state_free(sim->tree);
     while (sim->proposed > 0)
         sim_free_request(&sim->log[--sim->proposed]);
 }

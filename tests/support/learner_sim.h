@@ -4,6 +4,9 @@
  * sessions that expire, and one link that carries messages in order and may be cut anywhere, losing what it holds. A
  * change of leader may undo what is not committed.
  *
+ * The mount's view is a model too, since the learner reads no records. The first RECORDS after a SUBSCRIBE has a
+ * snapshot, and each later one has the step of one entry.
+ *
  * Each request asks for one sequential znode "rN-…" with a number of its own, so that every time it is applied shows.
  * What the learner sends is checked against its promises as it goes: see sim_check_sent. */
 #ifndef PACT_TEST_LEARNER_SIM_H
@@ -36,7 +39,7 @@ struct sim_sync {
 
 struct sim_counts {
     uint64_t done, unknown, refused, withdrawn; /* requests */
-    uint64_t cuts, leaders, snapshots, expiries, noops, resends, syncs;
+    uint64_t cuts, leaders, loads, expiries, noops, resends, syncs;
 };
 
 enum sim_attachment { SIM_NONE, SIM_FRESH, SIM_CREATING, SIM_ATTACHED, SIM_DETACHING };
@@ -50,10 +53,10 @@ struct sim {
     struct sim_counts counts;
 
     /* The replicas. */
-    struct state *state;        /* all that is committed */
-    struct entry log[SIM_LOG];  /* proposed; paths are owned */
-    size_t proposed, committed; /* counts */
-    size_t purged;              /* entries that can't be streamed any more */
+    struct state *state;            /* all that is committed */
+    struct entry log[SIM_LOG];      /* proposed; paths are owned */
+    size_t proposed, committed;     /* counts */
+    struct result results[SIM_LOG]; /* of the committed entries */
     uint32_t epoch;
     uint64_t session; /* the newest, 0: none */
     uint64_t number;  /* its newest proposal */
@@ -64,15 +67,14 @@ struct sim {
     bool up;
     struct sim_queue to_replica, to_mount;
     enum sim_attachment attachment;
-    size_t waits;    /* CREATING: the index of the entry */
-    size_t position; /* entries streamed */
-    struct snapshot_cursor *cursor;
+    size_t waits; /* CREATING: the index of the entry */
+    bool is_subscribed;
+    size_t position; /* entries whose steps the view was sent */
 
     /* The mount. */
     struct learner *learner;
     struct learner_output output;
-    struct state *tree;
-    struct snapshot_loader *loader;
+    bool loads; /* It has subscribed, and waits for its view. */
     uint64_t may_dial_ms;
     enum client_state told;
     int drop_code;         /* of the last link dropped */
@@ -93,19 +95,20 @@ uint32_t sim_pick(struct sim *sim, uint32_t below);
 void sim_submit(struct sim *sim);
 void sim_withdraw(struct sim *sim, int index);
 void sim_sync(struct sim *sim);
+void sim_close(struct sim *sim);
 void sim_dial(struct sim *sim);
 void sim_cut(struct sim *sim);
 bool sim_carry(struct sim *sim, bool to_replica); /* one message; false: there was none */
 void sim_commit(struct sim *sim, size_t count);
 void sim_change_leader(struct sim *sim);
-void sim_purge(struct sim *sim);         /* who is behind now needs a snapshot */
-void sim_send_snapshot(struct sim *sim); /* out of the blue */
-void sim_foreign(struct sim *sim);       /* somebody else's entry */
+void sim_end_view(struct sim *sim); /* The replica makes the mount load its view again. */
+void sim_foreign(struct sim *sim);  /* somebody else's entry */
 /* Lets time pass; with `stall` the learner is not ticked. */
 void sim_pass(struct sim *sim, uint64_t ms, bool stall);
 /* Everything goes well for so long. */
 void sim_calm(struct sim *sim, uint64_t ms);
 
+uint64_t sim_commit_zxid(const struct sim *sim);
 /* How many znodes request `index` made. */
 unsigned sim_made(const struct sim *sim, int index);
 /* Each request and sync completed exactly once, and as the tree says. Asserts. */

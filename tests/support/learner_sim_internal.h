@@ -4,11 +4,16 @@
 
 #include "tests/support/learner_sim.h"
 
+/* What a view learns of one entry. */
+struct sim_step {
+    struct entry entry; /* without its request */
+    struct result result;
+};
+
 struct sim_message {
     struct sim_message *next;
     struct message message;
-    struct bytes entries[4]; /* ENTRIES: each is a struct entry of the log */
-    uint8_t bytes[];         /* what the message borrows */
+    uint8_t bytes[]; /* what the message borrows */
 };
 
 /* learner_sim.c: the link */
@@ -16,16 +21,13 @@ void sim_put(struct sim_queue *queue, const struct message *message, const void 
 void sim_hang_up(struct sim *sim); /* what is on the link is lost */
 
 /* learner_sim_replica.c */
-uint64_t sim_commit_zxid(const struct sim *sim);
 void sim_replica_receive(struct sim *sim, const struct message *message);
-void sim_pump(struct sim *sim); /* streams what is committed */
+void sim_pump(struct sim *sim); /* sends the steps of what is committed */
 void sim_expire_session(struct sim *sim);
-void sim_stop_snapshot(struct sim *sim);
 void sim_free_request(struct entry *entry);
 
 /* learner_sim_mount.c */
 void sim_mount_receive(struct sim *sim, const struct message *message);
 void sim_carry_out(struct sim *sim); /* what the learner asked for */
-void sim_load_stop(struct sim *sim);
 
 #endif

@@ -1,5 +1,4 @@
 /* The mount: the learner and what a runtime does for it. */
-#include "replica/state/apply/apply.h"
 #include "replica/state/load/loader.h"
 #include "tests/support/learner_sim_internal.h"
 
@@ -66,52 +65,37 @@ void sim_carry_out(struct sim *sim)
     sim->output.count = 0;
 }
 
-static void apply_entries(struct sim *sim, const struct message_entries *entries)
+static void load_view(struct sim *sim, struct bytes snapshot)
 {
-    for (size_t i = 0; i < entries->count; i++) {
-        const struct entry *entry = entries->list[i].at;
-        struct result result;
-        if (entry->zxid <= state_zxid(sim->tree))
-            continue;
-        state_apply(sim->tree, entry, &result, NULL);
-        learner_applied(sim->learner, sim->now_ms, entry, &result, &sim->output);
-        sim_carry_out(sim);
-    }
-}
-
-static void load_end(struct sim *sim)
-{
-    struct state *loaded;
-    int code = loader_finish(sim->loader, &loaded);
+    struct snapshot_loader *loader = loader_new();
+    struct state *view;
+    int code = loader_feed(loader, snapshot.at, snapshot.len);
     assert(code == ERR_OK);
-    sim->loader = NULL;
-    state_free(sim->tree);
-    sim->tree = loaded;
-    learner_loaded(sim->learner, sim->now_ms, sim->tree, &sim->output);
-    sim_carry_out(sim);
+    code = loader_finish(loader, &view);
+    assert(code == ERR_OK);
+    sim->loads = false;
+    learner_loaded(sim->learner, sim->now_ms, view, &sim->output);
+    state_free(view);
 }
 
-void sim_load_stop(struct sim *sim)
+static void take_step(struct sim *sim, struct bytes records)
 {
-    if (sim->loader != NULL)
-        loader_free(sim->loader);
-    sim->loader = NULL;
+    struct sim_step step;
+    assert(records.len == sizeof step);
+    memcpy(&step, records.at, sizeof step);
+    learner_applied(sim->learner, sim->now_ms, &step.entry, &step.result, &sim->output);
 }
 
 void sim_mount_receive(struct sim *sim, const struct message *message)
 {
     enum learner_verdict verdict = learner_message(sim->learner, sim->now_ms, message, &sim->output);
     sim_carry_out(sim);
-    if (verdict == LEARNER_APPLY) {
-        apply_entries(sim, &message->entries);
-    } else if (verdict == LEARNER_LOAD_BEGIN) {
-        sim_load_stop(sim);
-        sim->loader = loader_new();
-    } else if (verdict == LEARNER_LOAD_CHUNK) {
-        int code = loader_feed(sim->loader, message->chunk.at, message->chunk.len);
-        assert(code == ERR_OK);
-    } else if (verdict == LEARNER_LOAD_END) {
-        load_end(sim);
+    if (verdict == LEARNER_VIEW) {
+        sim->loads = true;
+        send(sim, &(struct message){.kind = MESSAGE_SUBSCRIBE});
+    } else if (verdict == LEARNER_RECORDS) {
+        (sim->loads ? load_view : take_step)(sim, message->chunk);
+        sim_carry_out(sim);
     }
 }
 
@@ -166,5 +150,11 @@ void sim_sync(struct sim *sim)
     int code = learner_sync(sim->learner, sim->now_ms, sync_completed, sync, &sim->output);
     if (code != ERR_OK)
         sync_completed(sync, &(struct result){.code = code});
+    sim_carry_out(sim);
+}
+
+void sim_close(struct sim *sim)
+{
+    learner_close(sim->learner, sim->now_ms, &sim->output);
     sim_carry_out(sim);
 }

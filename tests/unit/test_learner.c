@@ -128,7 +128,7 @@ static void heartbeats_keep_the_session_while_an_attach_waits(void **unused)
 static void out_of_turn(void **unused)
 {
     (void)unused;
-    const enum message_kind before[] = {MESSAGE_ENTRIES, MESSAGE_SYNCED, MESSAGE_SNAPSHOT_BEGIN};
+    const enum message_kind before[] = {MESSAGE_RECORDS, MESSAGE_SYNCED, MESSAGE_SNAPSHOT_BEGIN};
     for (size_t i = 0; i < sizeof before / sizeof before[0]; i++) {
         struct rig rig = rig_new(false);
         rig_up(&rig);
@@ -142,26 +142,9 @@ static void out_of_turn(void **unused)
         struct rig rig = rig_attached();
         assert_int_equal(rig_hear(&rig, (struct message){.kind = after[i]}), LEARNER_NOTHING);
         expect_drop(&rig, ERR_BAD_FORMAT);
-        assert_int_equal(rig_hear(&rig, (struct message){.kind = MESSAGE_ENTRIES}), LEARNER_NOTHING); /* a leftover */
+        assert_int_equal(rig_hear(&rig, (struct message){.kind = MESSAGE_RECORDS}), LEARNER_NOTHING); /* a leftover */
         rig_free(&rig);
     }
-    struct rig rig = rig_attached();
-    assert_int_equal(rig_hear(&rig, (struct message){.kind = MESSAGE_SNAPSHOT_BEGIN}), LEARNER_LOAD_BEGIN);
-    rig_hear(&rig, (struct message){.kind = MESSAGE_ENTRIES}); /* in the middle of a snapshot */
-    expect_drop(&rig, ERR_BAD_FORMAT);
-    rig_free(&rig);
-}
-
-static void a_snapshot_of_the_past(void **unused)
-{
-    (void)unused;
-    struct rig rig = rig_attached();
-    rig_applied(&rig, 0, 0, false);
-    rig_applied(&rig, 0, 0, false);
-    struct message begin = {.kind = MESSAGE_SNAPSHOT_BEGIN, .snapshot_begin = {.zxid = 1}};
-    assert_int_equal(rig_hear(&rig, begin), LEARNER_NOTHING);
-    expect_drop(&rig, ERR_OTHER_CLUSTER);
-    rig_free(&rig);
 }
 
 /* --- numbers --- */
@@ -491,7 +474,6 @@ int main(void)
         cmocka_unit_test(refusals),
         cmocka_unit_test(out_of_turn),
         cmocka_unit_test(heartbeats_keep_the_session_while_an_attach_waits),
-        cmocka_unit_test(a_snapshot_of_the_past),
         cmocka_unit_test(numbers_and_answers),
         cmocka_unit_test(sending_again),
         cmocka_unit_test(abandoned_numbers),

@@ -19,11 +19,10 @@ static struct rig rig_with_previous(void)
     return (struct rig){.learner = learner_new(&options, 1000), .now_ms = 1000, .commit = 100};
 }
 
-static struct message previous_answer(const struct rig *rig, bool snapshot)
+static struct message previous_answer(const struct rig *rig)
 {
     struct message answer = rig_good_answer(rig);
     answer.attached.session = PREVIOUS;
-    answer.attached.snapshot = snapshot;
     return answer;
 }
 
@@ -61,7 +60,7 @@ static void the_previous_session_is_closed_first(void **unused)
     struct rig rig = rig_with_previous();
     struct answer answer;
     expect_previous(&rig);
-    rig_hear(&rig, previous_answer(&rig, false));
+    rig_hear(&rig, previous_answer(&rig));
     expect_send(&rig, MESSAGE_DETACH);
     assert_int_equal(rig_submit(&rig, "a", &answer), ERR_OK);
     rig_hear(&rig, (struct message){.kind = MESSAGE_RESEND});
@@ -107,7 +106,7 @@ static void it_is_kept_while_there_is_no_leader(void **unused)
     (void)unused;
     struct rig rig = rig_with_previous();
     for (int i = 0; i < 2; i++) {
-        struct message answer = previous_answer(&rig, false);
+        struct message answer = previous_answer(&rig);
         answer.attached.reads = true;
         expect_previous(&rig);
         rig_hear(&rig, answer);
@@ -116,41 +115,12 @@ static void it_is_kept_while_there_is_no_leader(void **unused)
         expect_drop(&rig, ERR_NO_QUORUM);
     }
     expect_previous(&rig);
-    rig_hear(&rig, previous_answer(&rig, false));
+    rig_hear(&rig, previous_answer(&rig));
     expect_send(&rig, MESSAGE_DETACH);
     rig_hear(&rig, (struct message){.kind = MESSAGE_DETACHED});
     expect_drop(&rig, ERR_SESSION_EXPIRED);
     expect_own(&rig);
     rig_free(&rig);
-}
-
-/* The tree that comes with it is kept: whichever ends first, the closing or the copying. */
-static void the_tree_is_copied_once(void **unused)
-{
-    (void)unused;
-    for (int loaded_first = 0; loaded_first < 2; loaded_first++) {
-        struct rig rig = rig_with_previous();
-        struct state *state = state_new();
-        rig.commit = 0;
-        expect_previous(&rig);
-        rig_hear(&rig, previous_answer(&rig, true));
-        expect_send(&rig, MESSAGE_DETACH);
-        assert_int_equal(rig_hear(&rig, (struct message){.kind = MESSAGE_SNAPSHOT_BEGIN}), LEARNER_LOAD_BEGIN);
-        if (!loaded_first)
-            rig_hear(&rig, (struct message){.kind = MESSAGE_DETACHED});
-        expect_nothing(&rig);
-        assert_int_equal(rig_hear(&rig, (struct message){.kind = MESSAGE_SNAPSHOT_CHUNK}), LEARNER_LOAD_CHUNK);
-        assert_int_equal(rig_hear(&rig, (struct message){.kind = MESSAGE_SNAPSHOT_END}), LEARNER_LOAD_END);
-        learner_loaded(rig.learner, rig.now_ms, state, &rig.output);
-        if (loaded_first) {
-            expect_nothing(&rig);
-            rig_hear(&rig, (struct message){.kind = MESSAGE_DETACHED});
-        }
-        expect_drop(&rig, ERR_SESSION_EXPIRED);
-        expect_own(&rig);
-        state_free(state);
-        rig_free(&rig);
-    }
 }
 
 /* A lost answer, a replica without a quorum: it is asked again. */
@@ -162,12 +132,12 @@ static void it_is_asked_until_it_is_known_to_be_closed(void **unused)
     refuse(&rig, ERR_NO_QUORUM);
     expect_drop(&rig, ERR_NO_QUORUM);
     expect_previous(&rig);
-    rig_hear(&rig, previous_answer(&rig, false));
+    rig_hear(&rig, previous_answer(&rig));
     expect_send(&rig, MESSAGE_DETACH);
     rig_pass(&rig, LEARNER_ATTACH_MS);
     expect_drop(&rig, ERR_UNREACHABLE);
     expect_previous(&rig);
-    rig_hear(&rig, previous_answer(&rig, false));
+    rig_hear(&rig, previous_answer(&rig));
     expect_send(&rig, MESSAGE_DETACH);
     rig_down(&rig);
     expect_previous(&rig);
@@ -282,7 +252,6 @@ int main(void)
         cmocka_unit_test(the_previous_session_is_closed_first),
         cmocka_unit_test(so_is_one_that_was_given_up),
         cmocka_unit_test(it_is_kept_while_there_is_no_leader),
-        cmocka_unit_test(the_tree_is_copied_once),
         cmocka_unit_test(it_is_asked_until_it_is_known_to_be_closed),
         cmocka_unit_test(one_that_is_not_ours_is_let_be),
         cmocka_unit_test(an_answer_for_another_session),

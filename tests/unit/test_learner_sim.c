@@ -31,17 +31,17 @@ static void add_counts(void)
 static void print_counts(const char *what, size_t runs)
 {
     print_message("%zu %s: %llu requests done, %llu refused, %llu withdrawn, %llu of unknown outcome; %llu syncs\n"
-                  "  %llu cuts, %llu leaders, %llu snapshots, %llu expiries, %llu requests sent again, %llu no-ops\n",
+                  "  %llu cuts, %llu leaders, %llu loads, %llu expiries, %llu requests sent again, %llu no-ops\n",
                   runs, what, (unsigned long long)total.done, (unsigned long long)total.refused,
                   (unsigned long long)total.withdrawn, (unsigned long long)total.unknown,
                   (unsigned long long)total.syncs, (unsigned long long)total.cuts, (unsigned long long)total.leaders,
-                  (unsigned long long)total.snapshots, (unsigned long long)total.expiries,
+                  (unsigned long long)total.loads, (unsigned long long)total.expiries,
                   (unsigned long long)total.resends, (unsigned long long)total.noops);
 }
 
 /* How often each thing happens in one run: picked per run, so that runs differ in kind. */
 struct climate {
-    uint32_t submit, withdraw, sync, carry, commit, cut, leader, purge, snapshot, foreign, stall, quiet;
+    uint32_t submit, withdraw, sync, carry, commit, cut, leader, end_view, foreign, stall, quiet;
 };
 
 static struct climate choose_climate(void)
@@ -50,8 +50,7 @@ static struct climate choose_climate(void)
     climate.withdraw = sim_pick(&sim, 3);
     climate.cut = sim_pick(&sim, 4);
     climate.leader = sim_pick(&sim, 3);
-    climate.purge = sim_pick(&sim, 3);
-    climate.snapshot = sim_pick(&sim, 2);
+    climate.end_view = sim_pick(&sim, 2);
     climate.foreign = sim_pick(&sim, 4);
     climate.stall = sim_pick(&sim, 8) == 0;
     climate.quiet = sim_pick(&sim, 3) == 0;
@@ -83,10 +82,8 @@ static void step(const struct climate *climate)
         sim_cut(&sim);
     else if (happens(&draw, climate->leader))
         sim_change_leader(&sim);
-    else if (happens(&draw, climate->purge))
-        sim_purge(&sim);
-    else if (happens(&draw, climate->snapshot))
-        sim_send_snapshot(&sim);
+    else if (happens(&draw, climate->end_view))
+        sim_end_view(&sim);
     else if (happens(&draw, climate->foreign))
         sim_foreign(&sim);
     else if (happens(&draw, climate->quiet))
@@ -105,12 +102,12 @@ static void check_nobody_waits(void)
     assert_int_equal(info.in_flight, 0);
     assert_int_equal(info.state, CLIENT_CONNECTED);
     assert_true(learner_ready(sim.learner));
-    assert_true(state_digest(sim.tree) == state_digest(sim.state));
+    assert_int_equal(info.applied, sim_commit_zxid(&sim));
 }
 
 static void check_end(bool closed_well)
 {
-    learner_close(sim.learner, sim.now_ms, &sim.output);
+    sim_close(&sim);
     sim_calm(&sim, closed_well ? 100 : 4000);
     assert_true(learner_closed(sim.learner));
     sim_check_outcomes(&sim);
@@ -137,7 +134,7 @@ static void faults_then_calm(void **state)
     }
     print_counts("runs", runs);
     assert_true(total.done > 10 * runs && total.unknown > 0 && total.refused > 0 && total.withdrawn > 0);
-    assert_true(total.snapshots > runs / 10 && total.expiries > 0 && total.noops > 0 && total.resends > runs);
+    assert_true(total.loads > 2 * runs && total.expiries > 0 && total.noops > 0 && total.resends > runs);
 }
 
 /* The faults go on while the mount closes: every caller gets his answer all the same. */
@@ -151,7 +148,7 @@ static void closing_among_faults(void **state)
         struct climate climate = choose_climate();
         for (uint32_t steps = sim_pick(&sim, 300); steps > 0; steps--)
             step(&climate);
-        learner_close(sim.learner, sim.now_ms, &sim.output);
+        sim_close(&sim);
         for (uint32_t steps = sim_pick(&sim, 300); steps > 0; steps--)
             step(&climate);
         check_end(false);
@@ -161,7 +158,7 @@ static void closing_among_faults(void **state)
 
 /* One run in lockstep: a request with each round, a message each way, a commit. Returns how many messages there were;
  * the link is cut before the message `cut`, and what is on it is lost. */
-static size_t lockstep(size_t cut, bool purge)
+static size_t lockstep(size_t cut)
 {
     size_t carried = 0;
     bool was_cut = false;
@@ -173,8 +170,6 @@ static size_t lockstep(size_t cut, bool purge)
             if (carried == cut && !was_cut) {
                 was_cut = true;
                 sim_cut(&sim);
-                if (purge)
-                    sim_purge(&sim);
             }
             carried += sim_carry(&sim, way == 0);
         }
@@ -190,23 +185,21 @@ static void a_cut_at_each_message(void **state)
     (void)state;
     size_t runs = 0;
     memset(&total, 0, sizeof total);
-    for (int purge = 0; purge < 2; purge++) {
+    sim_begin(&sim, 7);
+    size_t messages = lockstep(SIZE_MAX);
+    sim_calm(&sim, CALM_MS);
+    check_end(true);
+    for (size_t cut = 0; cut < messages; cut++, runs++) {
         sim_begin(&sim, 7);
-        size_t messages = lockstep(SIZE_MAX, false);
+        lockstep(cut);
         sim_calm(&sim, CALM_MS);
+        check_nobody_waits();
+        for (int i = 0; i < sim.asked_count; i++)
+            assert_int_equal(sim.asked[i].code, ERR_OK); /* a cut alone loses nothing */
         check_end(true);
-        for (size_t cut = 0; cut < messages; cut++, runs++) {
-            sim_begin(&sim, 7);
-            lockstep(cut, purge);
-            sim_calm(&sim, CALM_MS);
-            check_nobody_waits();
-            for (int i = 0; i < sim.asked_count; i++)
-                assert_int_equal(sim.asked[i].code, ERR_OK); /* a cut alone loses nothing */
-            check_end(true);
-        }
     }
     print_counts("cuts", runs);
-    assert_true(runs > 100 && total.unknown == 0 && total.refused == 0);
+    assert_true(runs > 50 && total.unknown == 0 && total.refused == 0);
 }
 
 int main(void)
