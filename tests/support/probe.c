@@ -7,7 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "replica/state/apply/apply.h"
 #include "replica/state/load/loader.h"
 
 static uint64_t now_ms(void)
@@ -29,20 +28,44 @@ static struct arena *take_arena(struct arena **spare)
     return arena;
 }
 
-static void apply(struct probe *probe, struct bytes bytes)
+static void on_attached(struct probe *probe, const struct message_attached *attached)
 {
-    struct entry entry;
-    struct result result;
-    struct arena *arena = take_arena(&probe->entry_arena);
-    int code = decode_entry(bytes, arena, &entry);
+    probe->session = attached->session;
+    if (!attached->view)
+        return;
+    if (probe->tree)
+        state_free(probe->tree);
+    probe->tree = view_new();
+    probe->records.len = probe->answered = 0;
+}
+
+static void install_step(struct probe *probe, struct bytes records)
+{
+    const struct view_step *step = &probe->step;
+    const int code = view_install(probe->tree, records, &probe->step);
     assert(code == ERR_OK);
-    assert(entry.zxid > state_zxid(probe->tree)); /* no entry twice, none out of order */
-    state_apply(probe->tree, &entry, &result, NULL);
-    if (entry.session == probe->session && probe->session != 0 && !result.none && entry.number < 512) {
-        probe->results[entry.number] = result;
-        probe->result_count[entry.number]++;
+    if (step->answer_count > 0)
+        probe->answered = step->answers[step->answer_count - 1];
+    if (step->answered && step->number < sizeof probe->results / sizeof *probe->results) {
+        probe->results[step->number] = step->result;
+        probe->result_count[step->number]++;
     }
-    probe->entry_arena = arena;
+}
+
+static void on_records(struct probe *probe, struct bytes chunk)
+{
+    struct buffer *records = &probe->records;
+    size_t done = 0, len;
+    buffer_append(records, chunk);
+    for (;; done += len) {
+        const int code = view_step_len((struct bytes){records->at + done, records->len - done}, &len);
+        assert(code == ERR_OK);
+        if (len == 0)
+            break;
+        install_step(probe, (struct bytes){records->at + done, len});
+    }
+    records->len -= done;
+    memmove(records->at, records->at + done, records->len);
 }
 
 static void on_snapshot(struct probe *probe, const struct message *message)
@@ -74,13 +97,12 @@ static void on_message(void *arg, const void *bytes, size_t len)
     probe->count[message.kind]++;
     bool snapshot = message.kind >= MESSAGE_SNAPSHOT_BEGIN && message.kind <= MESSAGE_SNAPSHOT_END;
     if (message.kind == MESSAGE_ATTACHED)
-        probe->session = message.attached.session;
+        on_attached(probe, &message.attached);
     if (snapshot)
         on_snapshot(probe, &message);
-    else if (message.kind == MESSAGE_ENTRIES)
-        for (size_t i = 0; i < message.entries.count; i++)
-            apply(probe, message.entries.list[i]);
-    if (snapshot || message.kind == MESSAGE_ENTRIES) {
+    else if (message.kind == MESSAGE_RECORDS)
+        on_records(probe, message.chunk);
+    if (snapshot || message.kind == MESSAGE_RECORDS) {
         probe->spare_arena = arena;
         return;
     }
@@ -157,6 +179,17 @@ bool probe_catch_up(struct probe *probe, uint64_t zxid)
     return probe_until(probe, is_there, PROBE_WAIT_MS);
 }
 
+static bool is_answered(struct probe *probe)
+{
+    return probe->answered >= probe->wanted_number;
+}
+
+bool probe_await_answer(struct probe *probe, uint64_t number)
+{
+    probe->wanted_number = number;
+    return probe_until(probe, is_answered, PROBE_WAIT_MS);
+}
+
 static bool has_result(struct probe *probe)
 {
     return probe->result_count[probe->wanted_number] > 0;
@@ -201,7 +234,8 @@ void probe_free(struct probe *probe)
         state_free(probe->tree);
     arena_free(probe->arena);
     arena_free(probe->spare_arena);
-    arena_free(probe->entry_arena);
+    buffer_free(&probe->records);
+    view_step_free(&probe->step);
     *probe = (struct probe){0};
 }
 
@@ -227,6 +261,7 @@ struct message probe_attach_message(const struct probe *probe, const char *name)
     struct message_attach *attach = &message.attach;
     attach->state_version_min = STATE_VERSION_MIN;
     attach->state_version_max = STATE_VERSION;
+    attach->view = attach->knows_withheld = attach->knows_principal = true;
     attach->timeout_ms = 60000;
     attach->host = (struct bytes){"probe", 5};
     attach->pid = 1;
@@ -248,15 +283,14 @@ static void attach(struct probe *probe, struct message message)
     probe_send(probe, &message);
     bool attached = probe_expect(probe, MESSAGE_ATTACHED);
     assert(attached);
-    if (!probe->last.attached.snapshot)
-        return;
-    bool copied = probe_until(probe, is_there, PROBE_WAIT_MS);
-    assert(copied);
+    const struct subscribe_item all = {.kind = SUBSCRIBE_ALL, .id = ROOT_ID, .path = {"", 0}, .number = 1};
+    probe_send(probe, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {.list = &all, .count = 1}});
+    bool loaded = probe_await_answer(probe, all.number);
+    assert(loaded);
 }
 
 void probe_attach(struct probe *probe, const char *name)
 {
-    probe->wanted_zxid = 0;
     attach(probe, probe_attach_message(probe, name));
 }
 
@@ -264,7 +298,6 @@ void probe_observe(struct probe *probe)
 {
     struct message message = probe_attach_message(probe, "");
     message.attach.observer = true;
-    probe->wanted_zxid = 0;
     attach(probe, message);
 }
 

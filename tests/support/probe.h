@@ -1,11 +1,11 @@
-/* probe.h - a client of a replica that speaks the protocol word by word, right or wrong, and keeps a tree from what it
+/* probe.h - a client of a replica that speaks the protocol word by word, right or wrong, and keeps a view from what it
  * is sent. One thread: nothing happens but within its functions. */
 #ifndef PACT_TEST_PROBE_H
 #define PACT_TEST_PROBE_H
 
 #include "proto/codec.h"
 #include "proto/net/port.h"
-#include "replica/state/state.h"
+#include "replica/view/view_read.h"
 
 enum { PROBE_WAIT_MS = 30000 };
 
@@ -13,11 +13,14 @@ struct probe {
     struct dial *dial;
     bool up, down; /* down: since the last probe_open */
     int down_code;
-    struct arena *arena;                     /* of the last message */
-    struct arena *spare_arena, *entry_arena; /* for the next ones; NULL: none yet */
-    struct message last;                     /* the last one other than SNAPSHOT_… and ENTRIES */
-    unsigned count[32];                      /* messages received, by kind */
-    struct state *tree;                      /* NULL: none yet */
+    struct arena *arena;       /* of the last message */
+    struct arena *spare_arena; /* for the next one; NULL: none yet */
+    struct message last;       /* the last one other than RECORDS and SNAPSHOT_… */
+    unsigned count[32];        /* messages received, by kind */
+    struct state *tree;        /* the view of the last ATTACHED, or the last snapshot; NULL: none yet */
+    struct buffer records;     /* the beginning of the view's next step */
+    struct view_step step;
+    uint64_t answered; /* the number of the last subscription that this view has got */
     struct snapshot_loader *loader;
     uint64_t session;           /* of the last ATTACHED */
     uint64_t number;            /* of the last request submitted with probe_submit */
@@ -36,14 +39,18 @@ bool probe_until(struct probe *probe, bool (*done)(struct probe *probe), unsigne
 /* Receives until one more message of this kind has come. */
 bool probe_expect(struct probe *probe, enum message_kind kind);
 bool probe_expect_down(struct probe *probe);
-bool probe_catch_up(struct probe *probe, uint64_t zxid); /* until the tree shows it */
+/* Receives until the tree shows the zxid. A view hears only of the entries that concern it, or that it syncs to. */
+bool probe_catch_up(struct probe *probe, uint64_t zxid);
 
 void probe_send(struct probe *probe, const struct message *message);
 void probe_send_raw(struct probe *probe, const void *bytes, size_t len);
-/* An ATTACH that a good client would send; `name` (≤ 16 bytes) makes nonce and secret. */
+/* An ATTACH for a view, as a good client would send it; `name` (≤ 16 bytes) makes nonce and secret. */
 struct message probe_attach_message(const struct probe *probe, const char *name);
-void probe_attach(struct probe *probe, const char *name); /* sends it and takes the ATTACHED */
+/* These two attach, and wait for a view of the whole tree. */
+void probe_attach(struct probe *probe, const char *name);
 void probe_observe(struct probe *probe);
+/* Waits until the subscription with this number is answered. */
+bool probe_await_answer(struct probe *probe, uint64_t number);
 struct message_status probe_status(struct probe *probe); /* asks for it; valid until the next message */
 void probe_submit_as(struct probe *probe, uint64_t number, const struct request *request);
 uint64_t probe_submit(struct probe *probe, const struct request *request);      /* with the next number */
