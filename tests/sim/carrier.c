@@ -5,8 +5,6 @@
 
 #include "proto/base/memory.h"
 #include "proto/base/number.h"
-#include "proto/net/link/old_handshake.h"
-#include "tests/sim/mount.h"
 #include "tests/sim/plant.h"
 #include "tests/sim/process.h"
 #include "tests/sim/server.h"
@@ -19,8 +17,6 @@ WRAP(link_load);
 WRAP(link_begin_thin);
 WRAP(link_queued_bytes);
 WRAP(link_state);
-
-WRAP(old_handshake_is_fallback);
 
 enum { TCP_HEADER_BYTES = 52 };
 
@@ -141,37 +137,6 @@ static void on_ended(void *arg, int code)
         network_lose(carrier->cluster, carrier->end, carrier->other);
 }
 
-/* --- earlier releases --- */
-
-static bool has_old_end; /* It is that of the handshake which carrier_open is making. */
-
-bool __wrap_old_handshake_is_fallback(const struct frame *hello)
-{
-    return !has_old_end && __real_old_handshake_is_fallback(hello);
-}
-
-/* Half of the seeds mix releases. A mount that replays the log is always old. */
-static bool is_old(const struct cluster *cluster, unsigned end)
-{
-    const uint64_t seed = cluster->options.seed;
-    if (end >= SERVERS_MAX && cluster->mounts[end - SERVERS_MAX]->replays)
-        return true;
-    const uint64_t life = end < SERVERS_MAX ? server_life(cluster->servers[end]) : 0;
-    return seed % 2 == 1 && (seed / 2 + end + life) % 3 == 0;
-}
-
-bool carrier_has_old_end(const struct cluster *cluster, unsigned end, unsigned other)
-{
-    return is_old(cluster, end) || is_old(cluster, other);
-}
-
-/* An earlier release neither sends nor reads a frame of protocol version 3. */
-static bool is_understood(const struct packet *packet)
-{
-    struct frame frame;
-    return !has_old_end || (frame_read(packet->bytes, packet->len, &frame) && frame.version == PROTOCOL_OLD);
-}
-
 /* --- the calls --- */
 
 /* Two replicas keep their link's object, as the mesh does. A mount gets a new one with each connection. */
@@ -194,16 +159,13 @@ void carrier_open(struct cluster *cluster, unsigned opener, unsigned other, uint
     struct process chance_of = {.cluster = cluster}, *before = process_enter(&chance_of);
     struct carrier *client = prepare_end(cluster, opener, other, LINK_CLIENT);
     struct carrier *server = prepare_end(cluster, other, opener, LINK_REPLICA);
-    has_old_end = carrier_has_old_end(cluster, opener, other);
     for (; !cluster->carriers->handshake; client->ahead_ms += LINK_ACK_MS)
         link_tick(client->link, time_ms(client));
     for (struct mail mail; mail_take(&cluster->carriers->handshake, &mail); packet_unref(mail.packet)) {
         const struct carrier *to = mail.from;
-        if (is_understood(mail.packet))
-            link_receive(to->link, mail.packet->bytes, mail.packet->len, time_ms(to));
+        link_receive(to->link, mail.packet->bytes, mail.packet->len, time_ms(to));
     }
     assert(__real_link_state(client->link) == LINK_UP && __real_link_state(server->link) == LINK_UP);
-    assert(link_is_old(client->link) == has_old_end && link_is_old(server->link) == has_old_end);
     client->number = server->number = number;
     plan_tick(client, LINK_ACK_MS);
     process_leave(before);

@@ -9,9 +9,6 @@
 struct carriers *carriers_new(void);
 void carriers_free(struct carriers *carriers); /* NULL is allowed. */
 
-/* Returns whether one of the two ends runs a release that knows only protocol version 2. A replica's release can
- * change with each start. */
-bool carrier_has_old_end(const struct cluster *cluster, unsigned end, unsigned other);
 /* Connects the two ends anew, for the network's link with this number. */
 void carrier_open(struct cluster *cluster, unsigned opener, unsigned other, uint32_t number);
 void carrier_send(struct cluster *cluster, unsigned from, unsigned to, const struct packet *packet);

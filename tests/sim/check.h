@@ -13,7 +13,7 @@
  * And of the whole:
  *   Epochs              a replica saves an epoch after that epoch's history, and before it serves in that epoch
  *   Durability          what is committed is durable on a majority of those that vote
- *   Digest              equal states at equal zxids, on replicas and mounts; equal results
+ *   Digest              equal states at equal zxids; equal results
  *   Acknowledged        no acknowledged write is lost, or has another result than the state machine gave
  *   ExactlyOnce, Fifo   each request at most once, those of a session in their order unless they overtake
  *   Moved               nothing is done that a ZooKeeper client asked over a connection that lost the session
@@ -57,11 +57,8 @@ void check_proposes(struct cluster *cluster, uint32_t id, const struct item *ite
 void check_predicts(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t applied);
 /* It is about to apply the item, having applied all up to `after`. */
 void check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct item *item);
-
-/* --- replicas and mounts; who: an id, or 100 + a mount's index --- */
-
-void check_applied(struct cluster *cluster, uint32_t who, uint64_t zxid, uint64_t digest, const struct result *result);
-void check_loaded(struct cluster *cluster, uint32_t who, const struct state *state);
+void check_applied(struct cluster *cluster, uint32_t id, uint64_t zxid, uint64_t digest, const struct result *result);
+void check_loaded(struct cluster *cluster, uint32_t id, const struct state *state);
 
 /* --- programs: check_history.c --- */
 

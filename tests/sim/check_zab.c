@@ -320,25 +320,25 @@ void check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct 
 
 /* --- states --- */
 
-void check_applied(struct cluster *cluster, uint32_t who, uint64_t zxid, uint64_t digest, const struct result *result)
+void check_applied(struct cluster *cluster, uint32_t id, uint64_t zxid, uint64_t digest, const struct result *result)
 {
     const struct check *check = cluster->check;
     size_t index = place(check, zxid);
     if (cluster->options.script)
         return;
     if (index >= check->count || check->order[index].item->zxid != zxid) {
-        violated(cluster, "Agreement", "%u has applied " X ", which nobody delivered", who, zxid);
+        violated(cluster, "Agreement", "replica %u has applied " X ", which nobody delivered", id, zxid);
         return;
     }
     const struct reference_entry *entry = &check->order[index];
     if (entry->digest != digest)
-        violated(cluster, "Digest", "%u has another state at " X, who, zxid);
+        violated(cluster, "Digest", "replica %u has another state at " X, id, zxid);
     if (entry->none != result->none ||
         (!result->none && (entry->code != result->code || entry->result_id != result->id)))
-        violated(cluster, "Digest", "%u has another result of " X ": %s", who, zxid, error_name(result->code));
+        violated(cluster, "Digest", "replica %u has another result of " X ": %s", id, zxid, error_name(result->code));
 }
 
-void check_loaded(struct cluster *cluster, uint32_t who, const struct state *state)
+void check_loaded(struct cluster *cluster, uint32_t id, const struct state *state)
 {
     const struct check *check = cluster->check;
     uint64_t zxid = state_zxid(state);
@@ -346,9 +346,9 @@ void check_loaded(struct cluster *cluster, uint32_t who, const struct state *sta
         return;
     size_t index = place(check, zxid);
     if (index >= check->count || check->order[index].item->zxid != zxid)
-        violated(cluster, "Agreement", "%u has a snapshot of " X ", which nobody delivered", who, zxid);
+        violated(cluster, "Agreement", "replica %u has a snapshot of " X ", which nobody delivered", id, zxid);
     else if (check->order[index].digest != state_digest(state))
-        violated(cluster, "Digest", "%u has loaded another state at " X, who, zxid);
+        violated(cluster, "Digest", "replica %u has loaded another state at " X, id, zxid);
 }
 
 void check_end(struct cluster *cluster)

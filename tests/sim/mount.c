@@ -17,8 +17,6 @@
 #include "tests/sim/tree.h"
 #include "tests/sim/view.h"
 
-enum { WHO = 100 };
-
 uint64_t mount_stalled_until(const struct mount *mount)
 {
     return mount->process.stalled_us;
@@ -79,27 +77,23 @@ static void see_tree(struct mount *mount, bool replaced)
                  mount->index, mount->position, state_zxid(tree));
     mount->position = state_zxid(tree);
     note(mount->cluster, 'V', mount->position, state_names_here(tree));
-    if (mount->view)
-        view_moved(mount->view, replaced);
-    else
-        check_loaded(mount->cluster, WHO + mount->index, tree);
+    view_moved(mount->view, replaced);
 }
 
 static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
     see_tree(mount, false);
-    if (changes)
-        host_changed(mount, changes);
-    if (mount->view && changes)
-        view_compare_changed(mount->view, changes);
+    if (!changes)
+        return;
+    host_changed(mount, changes);
+    view_compare_changed(mount->view, changes);
 }
 
 static void on_changes(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
-    if (mount->view)
-        told_changes(mount->view, changes);
+    told_changes(mount->view, changes);
     programs_see(mount, changes);
 }
 
@@ -126,8 +120,6 @@ static void on_resync(void *arg, const struct state *before)
 {
     struct mount *mount = arg;
     struct changes difference = {0};
-    if (!mount->view)
-        return;
     state_diff(before, mount_tree(mount), &difference);
     tell_missed(mount, &difference);
 }
@@ -140,8 +132,7 @@ static void on_idle(void *arg)
     if (mount->reloaded) /* The results that came with the tree have been delivered by now. */
         programs_loaded(mount);
     mount->reloaded = false;
-    if (mount->view)
-        holds_idle(mount);
+    holds_idle(mount);
 }
 
 static void on_state(void *arg, enum client_state state, uint64_t session)
@@ -163,8 +154,6 @@ static const char *const *choose_keep(const struct mount *mount)
 {
     static const char *const keeps[][3] = {
         {TREE_TOP}, {TREE_TOP "/" TREE_CONF}, {TREE_TOP "/" TREE_CONF "/" TREE_CONF, TREE_TOP "/" TREE_SITE}};
-    if (mount->replays)
-        return NULL;
     return chance(mount->cluster, 400) ? keeps[pick(mount->cluster, 3)] : NULL;
 }
 
@@ -186,9 +175,9 @@ static void start_client(struct mount *mount)
                                      .known = known,
                                      .open = open,
                                      .missed_since = mount->position};
-    options.view = mount->replays ? NULL : mount->has_programs || mount->host ? "/" : "";
-    options.known_count = mount->view ? view_held(mount->view, SUBSCRIBE_NODE, known) : 0;
-    options.open_count = mount->view ? view_held(mount->view, SUBSCRIBE_CONTENT, open) : 0;
+    options.view = mount->has_programs || mount->host ? "/" : "";
+    options.known_count = view_held(mount->view, SUBSCRIBE_NODE, known);
+    options.open_count = view_held(mount->view, SUBSCRIBE_CONTENT, open);
     options.session_timeout_ms = cluster->options.session_ms;
     if (options.session_timeout_ms == 0)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
@@ -241,11 +230,11 @@ static void begin(struct mount *mount)
 {
     mount->keep = choose_keep(mount);
     mount->content_at_open = chance(mount->cluster, 850);
-    mount->view = mount->replays ? NULL : view_check_new(mount);
+    mount->view = view_check_new(mount);
     mount->handover = mount->has_programs ? NULL : mem_new(sizeof *mount->handover);
     mount->position = mount->made_count = 0;
-    trace(mount->cluster, "mount %u begins with key %" PRIu64 ", %s, keep %s", mount->index, mount->key_name,
-          mount->replays ? "no view" : "a view", mount->keep ? mount->keep[0] : "nothing");
+    trace(mount->cluster, "mount %u begins with key %" PRIu64 ", keep %s", mount->index, mount->key_name,
+          mount->keep ? mount->keep[0] : "nothing");
     programs_begin(mount);
     if (mount->cluster->files && (mount->has_programs || mount->key_name == KEY_OF_MOUNT))
         files_begin(mount);
@@ -284,7 +273,6 @@ static void choose_kind(struct mount *mount)
         mount->has_programs = false;
         return;
     }
-    mount->replays = mount->has_programs && chance(cluster, 300);
     if (cluster->options.grants && mount->index > 0)
         mount->key_name = KEY_TEAM;
     else if (!mount->has_programs && chance(cluster, 800))
@@ -303,8 +291,7 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     choose_kind(mount);
     begin(mount);
     work_begin(mount);
-    if (!mount->replays)
-        holds_begin(mount);
+    holds_begin(mount);
     if (cluster->options.members)
         mount_watch_members(mount);
     return mount;

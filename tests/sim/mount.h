@@ -1,6 +1,4 @@
-/* mount.h - a mount: the product's client, and the programs that use it.
- *
- * Most mounts have a view. Some replay the log, as the clients of the first release do. */
+/* mount.h - a mount: the product's client, and the programs that use it. */
 #ifndef PACT_SIM_MOUNT_H
 #define PACT_SIM_MOUNT_H
 
@@ -19,14 +17,13 @@ struct mount {
     bool has_programs;    /* It uses the registers and locks in the root; else only the tree of tree.c. */
     bool content_at_open; /* as in client_options */
     bool asks_only;       /* as in client_options; for mount_restart_idle */
-    bool replays;         /* It has no view. */
 
     struct client *client;
     struct client_handover *handover; /* NULL if it has programs, whose locks a new worker would have to find */
     bool resumes;                     /* Its client has taken over from another, and has no tree yet. */
     struct host *host;                /* NULL if no program uses open files here */
     struct dial *dials[SERVERS_MAX];  /* its own link, and those of its probes; NULL: none now */
-    struct view_check *view;          /* NULL if it replays */
+    struct view_check *view;          /* NULL if it is idle */
     const char *const *keep;          /* as in client_options */
     uint64_t position;                /* the zxid of its tree, as last seen */
     bool dead;        /* Its process is being killed: nothing that the client still does has an effect. */

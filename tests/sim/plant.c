@@ -34,7 +34,6 @@ WRAP(zk_lease_ends_connection);
 WRAP(zk_stand_in);
 WRAP(attach_send_away);
 WRAP(attach_request);
-WRAP(attach_stream);
 WRAP(attach_withdrawn);
 WRAP(pipeline_retry);
 WRAP(start_release_state);
@@ -177,7 +176,7 @@ void __wrap_leader_query_level(struct replica *replica, struct attachment *attac
 void __wrap_attach_request(struct replica *replica, struct attachment *attachment, const struct message_attach *attach)
 {
     struct message_attach heard = *attach;
-    if (PLANTED(ATTACHED_BEHIND) && attach->view)
+    if (PLANTED(ATTACHED_BEHIND))
         heard.stamp_ns = (int64_t)(heard.applied = heard.seen = 0);
     __real_attach_request(replica, attachment, &heard);
 }
@@ -187,23 +186,6 @@ void __wrap_start_release_state(struct replica *replica)
 {
     if (!PLANTED(READERS_SURVIVE_SNAPSHOT) || !replica->ensemble.install.loader)
         __real_start_release_state(replica);
-}
-
-static uint64_t appended(const struct replica *replica)
-{
-    return store_last_zxid(replica->store);
-}
-
-bool __wrap_attach_stream(struct replica *replica, struct attachment *attachment)
-{
-    static struct stream_sink eager;
-    const bool started = __real_attach_stream(replica, attachment);
-    if (started && PLANTED(STREAM_UNCOMMITTED)) {
-        eager = *attachment->stream.sink;
-        eager.limit = appended;
-        attachment->stream.sink = &eager;
-    }
-    return started;
 }
 
 /* --- the records of views --- */

@@ -21,7 +21,6 @@ enum sim_bug {
     SIM_HEARTBEAT_WITHOUT_QUORUM, /* a replica acknowledges heartbeats by its own word */
     SIM_BARRIER_WITHOUT_QUORUM,   /* a leader answers syncs by its own word */
     SIM_PREDICTED_BEHIND,         /* a leader tries a request on a tree that is older than a follower's */
-    SIM_STREAM_UNCOMMITTED,       /* a mount is sent what is appended, not what is committed */
     SIM_EPOCHS_NOT_DURABLE,       /* epochs are promised, and forgotten with the process */
     SIM_WIPED_VOTER,              /* a replica that lost its disk votes as before */
     SIM_RENEWED_ON_ACK,           /* a mount counts its lease from when an acknowledgement came */

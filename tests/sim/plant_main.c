@@ -94,7 +94,6 @@ static const struct bug bugs[] = {
     {SIM(NO_GRACE, "Expiry")},
     {SIM(HEARTBEAT_WITHOUT_QUORUM, "Expiry"), .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
     {SIM(BARRIER_WITHOUT_QUORUM, "Sync"), .first_seed = 56, .run = {.faults = F(MOUNT_CUT), .session_ms = 1000}},
-    {SIM(STREAM_UNCOMMITTED, "Agreement")},
     {SIM(EPOCHS_NOT_DURABLE, "Epochs"), .text = "has not saved"},
     {SIM(WIPED_VOTER, "Leadership"), .run = {.faults = F(ROTATE) | F(WIPE), .servers = 3}},
     {SIM(RENEWED_ON_ACK, "Expiry"), .run = {.faults = F(MOUNT_PAUSE)}},

@@ -71,9 +71,7 @@ static void an_attach_is_answered_once_and_only_after_the_commit(struct cluster 
     struct replica *replica = server->replica;
     struct attachment attachment = {.state = FRESH};
     struct process *before = process_enter(&server->process);
-    attach_request(
-        replica, &attachment,
-        &(struct message_attach){.state_version_min = STATE_VERSION_MIN, .state_version_max = STATE_VERSION});
+    attach_request(replica, &attachment, &(struct message_attach){.view = true});
     assert_int_equal(attachment.state, ASKING);
     leader_query_answer *answer = replica->leader.queries.list->prev->answer;
     leader_queries_forget(replica, &attachment);
@@ -102,13 +100,13 @@ static void an_uncommitted_state_answers_no_sync(struct cluster *cluster)
     expect_that(cluster, !zk->host.is_level(zk, ticket), "the sync waits");
 }
 
-/* A follower that has older clients sends its status to all members, beside the status for the comparison. */
+/* A follower whose disk was full sends its status to all members, beside the status for the comparison. */
 static void no_status_has_the_digest_of_another_zxid(struct cluster *cluster)
 {
     const struct roles roles = start_ahead(cluster);
     struct replica *replica = roles.follower->replica;
     const uint64_t life = roles.follower->life;
-    replica->ensemble.reported_clients = true;
+    replica->ensemble.reported_full = true;
     cluster_pass(cluster, STALL_MS / 4);
     expect_that(cluster, roles.follower->life == life, "the leader lets the follower run");
     server_slow_disk(roles.leader, 0);
