@@ -25,7 +25,8 @@ static struct client *open_client(const char *servers, const struct client_event
 {
     char text[256];
     struct client *client;
-    struct client_options options = {.servers = servers, .view = "", .keep = events ? (const char *const[]){"/", NULL} : NULL};
+    struct client_options options = {
+        .servers = servers, .view = "", .keep = events ? (const char *const[]){"/", NULL} : NULL};
     if (events != NULL)
         options.events = *events;
     if (client_open(&options, &client, text, sizeof text) != ERR_OK)

@@ -35,7 +35,7 @@ bool grants_cleans_up(const struct state *state, const struct entry *entry)
 {
     const struct request *request = &entry->request;
     const bool multi = request->kind == OP_MULTI;
-    bool all = entry->session != 0 && state_version(state) >= STATE_VERSION_NAME_RIGHTS;
+    bool all = entry->session != 0;
     for (size_t i = 0; all && i < (multi ? request->multi.count : 1); i++)
         all = removes_own(state, entry->session, multi ? &request->multi.ops[i] : request);
     return all;

@@ -130,8 +130,6 @@ void disk_check_event(struct server *server, const struct zab_event *event)
         require(server,
                 event->zxid <= store_durable_zxid(replica->store) || event->zxid > zab_last(replica->ensemble.zab),
                 "Backed", "reports %" PRIx64 " as durable too early", event->zxid);
-        require(server, !event->commits_early || state_version(replica->state) >= STATE_VERSION_EARLY_COMMIT, "Backed",
-                "allows early commits before all members know them");
     } else if (event->kind == ZAB_SNAPSHOT_DONE) {
         require(server, store_snapshot_zxid(replica->store) == event->zxid && state_zxid(replica->state) == event->zxid,
                 "Backed", "reports the snapshot of %" PRIx64 " before it is saved and loaded", event->zxid);

@@ -96,7 +96,7 @@ void drafts_turn(struct mount *mount)
     struct cluster *cluster = mount->cluster;
     const uint64_t uid = check_next_uid(cluster);
     if (!cluster->has_drafts || mount->key_name != KEY_OF_MOUNT || cluster->drafts->writes == WRITES_MAX ||
-        state_version(mount_tree(mount)) < STATE_VERSION_DRAFTS || !chance(cluster, 30))
+        !chance(cluster, 30))
         return;
     const bool exceeds_entry = cluster->large_files && cluster->drafts->writes % 4 == 1;
     const uint64_t bytes = (exceeds_entry ? LIMIT_DATA_BYTES : 3 * SIM_PART_BYTES) + 8 * pick_between(cluster, 1, 3000);
@@ -130,7 +130,7 @@ struct bytes drafts_prepare(struct mount *mount, enum op_type type, const struct
     struct split *split;
     const bool may_split = type == DO_PUT || type == DO_SWAP || type == DO_TREE;
     splits_next = type == DO_LARGE || (cluster->has_drafts && may_split && chance(cluster, 150));
-    const int code = split_new(state_version(mount_tree(mount)), request, &split);
+    const int code = split_new(request, &split);
     assert(code == ERR_OK);
     if (split == NULL)
         encode_to(encoded, request);

@@ -260,14 +260,15 @@ static void note_applying(struct replica *replica, const struct entry *entry)
     applied_zxid = entry->zxid;
 }
 
+/* No ensemble runs below the newest version, so the follower forgets that version, and the leader logs it again. */
 static void meet_newer_version(struct cluster *cluster)
 {
     const struct request raise = {.kind = OP_SET_STATE_VERSION, .state_version = STATE_VERSION};
-    is_older_release = true;
     for (unsigned i = 0; i < REPLICAS; i++)
         cluster->servers[i]->snapshot_every = UINT32_MAX;
     const struct roles roles = start_ensemble(cluster);
-    roles.leader->replica->state_version_max = roles.other->replica->state_version_max = STATE_VERSION;
+    is_older_release = true;
+    roles.follower->replica->state_version_max = STATE_VERSION - 1;
     roles.follower->replica->applying = note_applying;
     applied_zxid = 0;
     struct process *before = process_enter(&roles.leader->process);

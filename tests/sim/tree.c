@@ -213,7 +213,7 @@ static struct op_create *add_create(struct plan *plan, struct where at, enum nod
 static int64_t any_write_time(const struct plan *plan)
 {
     const struct state *tree = mount_tree(plan->mount);
-    if (state_version(tree) < STATE_VERSION_WRITE_TIMES || chance(plan->cluster, 500))
+    if (chance(plan->cluster, 500))
         return 0;
     return state_date_ns(tree) - (int64_t)pick(plan->cluster, 3) * 1000000;
 }

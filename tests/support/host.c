@@ -47,7 +47,6 @@ void host_start(struct host *host)
                                       .keys = host->keys,
                                       .log_level = "error",
                                       .snapshot_every_entries = host->snapshot_every_entries,
-                                      .state_version_max = host->state_version_max,
                                       .ready = on_ready,
                                       .ready_arg = host};
     int code = replica_open(&options, &host->replica, text, sizeof text);

@@ -12,7 +12,6 @@ struct host {
     const char *bind;   /* NULL: a free port, another one at each start */
     struct link_keys keys;
     uint64_t snapshot_every_entries; /* 0: the default */
-    uint32_t state_version_max;      /* 0: the newest */
     struct replica *replica;
     pthread_t thread;
     pthread_mutex_t lock;

@@ -109,14 +109,15 @@ struct message rig_good_answer(const struct rig *rig)
                                          .timeout_ms = TIMEOUT_MS,
                                          .commit = rig->commit,
                                          .replica = 1,
-                                         .leader = 2}};
+                                         .leader = 2,
+                                         .view = true}};
 }
 
 struct rig rig_attached(void)
 {
     struct rig rig = rig_new(false);
     rig_up(&rig);
-    assert_int_equal(rig_hear(&rig, rig_good_answer(&rig)), LEARNER_NOTHING);
+    assert_int_equal(rig_hear(&rig, rig_good_answer(&rig)), LEARNER_VIEW);
     expect_state(&rig, CLIENT_CONNECTED, SESSION);
     expect_send(&rig, MESSAGE_HEARTBEAT);
     expect_nothing(&rig);

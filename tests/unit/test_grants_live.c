@@ -112,15 +112,12 @@ static void the_whole_tree_needs_full_read_access(void **state)
     struct probe probe = {0};
     probe_open(&probe, world->host.address, &team);
     struct message attach = probe_attach_message(&probe, "team");
+    attach.attach.observer = true;
+    attach.attach.view = false;
     probe_send(&probe, &attach);
     expect_refusal(&probe, ERR_ACCESS, "team may not read the whole tree");
     assert_null(probe.tree);
-    assert_int_equal(probe.count[MESSAGE_ENTRIES] + probe.count[MESSAGE_SNAPSHOT_BEGIN], 0);
-    probe_close(&probe);
-    probe_open(&probe, world->host.address, &team);
-    attach.attach.observer = true;
-    probe_send(&probe, &attach);
-    expect_refusal(&probe, ERR_ACCESS, "team may not");
+    assert_int_equal(probe.count[MESSAGE_SNAPSHOT_BEGIN], 0);
     probe_free(&probe);
 }
 
@@ -131,7 +128,7 @@ static void an_observer_gets_a_view_of_now_alone(void **state)
     struct probe probe = {0};
     probe_open(&probe, world->host.address, &team);
     struct message attach = probe_attach_message(&probe, "team");
-    attach.attach.observer = attach.attach.view = true;
+    attach.attach.observer = true;
     probe_send(&probe, &attach);
     assert_true(probe_expect(&probe, MESSAGE_RECORDS));
     probe_close(&probe);
@@ -251,7 +248,6 @@ static void revoked_means_out_at_once(void **state)
 {
     struct world *world = *state;
     struct link_keys keys = grant(world, "writer", "", true);
-    struct session_info info;
     struct probe probe = {0};
     probe_open(&probe, world->host.address, &keys);
     probe_attach(&probe, "writer");
@@ -262,7 +258,7 @@ static void revoked_means_out_at_once(void **state)
     probe_submit(&probe, &request);
     expect_refusal(&probe, ERR_BAD_KEY, "no longer valid");
     assert_int_equal(try_key(world, &keys), ERR_BAD_KEY);
-    while (state_session(world->admin.tree, probe.session, &info)) { /* A separate entry ends the session. */
+    while (probe_status(&world->admin).sessions > 1) { /* A separate entry ends the session. */
         request = (struct request){.kind = OP_NOOP};
         assert_int_equal(probe_call(&world->admin, &request), ERR_OK);
     }
@@ -288,7 +284,7 @@ static void a_narrowed_grant_ends_the_link(void **state)
     assert_int_equal(probe_call(&world->admin, &request), ERR_OK);
     request = probe_create("secret", plain);
     assert_int_equal(probe_call(&world->admin, &request), ERR_OK);
-    expect_refusal(&probe, ERR_ACCESS, "reader may not read the whole tree");
+    expect_refusal(&probe, ERR_UNREACHABLE, "has changed");
     assert_true(probe_expect_down(&probe));
     assert_false(probe_has(&probe, "secret"));
     probe_free(&probe);

@@ -69,49 +69,6 @@ static void a_new_cluster_begins_with_the_newest_semantics(void **state)
     probe_free(&probe);
 }
 
-/* Attaches as a mount that applies nothing newer than `version`. */
-static void attach_older(struct probe *probe, struct host *host, uint32_t version)
-{
-    probe_open(probe, host->address, NULL);
-    struct message message = probe_attach_message(probe, "older");
-    message.attach.state_version_max = version;
-    probe_send(probe, &message);
-    assert_true(probe_expect(probe, MESSAGE_ATTACHED));
-}
-
-/* The program is replaced by one that knows newer semantics, and a mount is not: as long as that is there they do not
- * begin, and then they do. */
-static void an_older_mount_is_waited_for(void **state)
-{
-    const uint32_t before = STATE_VERSION - 1;
-    struct host host;
-    struct probe older = {0}, asking = {0};
-    struct message_status status;
-    (void)state;
-    host_new(&host);
-    host.state_version_max = before;
-    host_start(&host);
-    attach_older(&older, &host, before);
-    probe_close(&older);
-    host.state_version_max = 0;
-    host_restart(&host);
-    attach_older(&older, &host, before);
-    probe_open(&asking, host.address, NULL);
-    do {
-        probe_status(&older); /* it is alive */
-        status = probe_status(&asking);
-        assert_int_equal(status.state_version, before);
-        assert_int_equal(status.members[0].clients_version, before);
-    } while (status.uptime_ms < 4000); /* by then a mount that is gone has come back */
-    probe_free(&older);
-    do {
-        status = probe_status(&asking);
-    } while (status.state_version < STATE_VERSION);
-    assert_int_equal(status.members[0].clients_version, 0);
-    probe_free(&asking);
-    host_delete(&host);
-}
-
 /* A second replica on the directory is told that it is in use. */
 static void a_directory_has_one_replica(void **state)
 {
@@ -154,11 +111,7 @@ static void a_session_is_made_once(void **state)
     probe_open(&probe, host->address, NULL);
     probe_attach(&probe, "once");
     assert_int_equal(probe.session, session);
-    struct session_info info;
-    uint64_t id = 0;
-    assert_true(state_next_session(probe.tree, &id, &info));
-    assert_int_equal(info.id, session);
-    assert_false(state_next_session(probe.tree, &id, &info));
+    assert_int_equal(probe_status(&probe).sessions, 1);
     probe_free(&probe);
 }
 
@@ -174,19 +127,17 @@ static void who_does_not_belong_is_refused(void **state)
         uint64_t session;
         uint64_t applied, seen;
         uint8_t cluster;
-        uint32_t version;
         const char *name;
     } cases[] = {
-        {ERR_ACCESS, probe.session, 0, 0, 0, STATE_VERSION, "bad secret"},
-        {ERR_SESSION_EXPIRED, 999999, 0, 0, 0, STATE_VERSION, "good"},
-        {ERR_OTHER_CLUSTER, 0, 0, 0, 0xee, STATE_VERSION, "other cluster"},
-        {ERR_OTHER_CLUSTER, 0, UINT64_MAX, 0, 0, STATE_VERSION, "later history"},
-        {ERR_OTHER_CLUSTER, 0, 7, 0, 0, STATE_VERSION, "other history"},
-        {ERR_OTHER_CLUSTER, 0, 0, UINT64_MAX, 0, STATE_VERSION, "later, seen"},
-        {ERR_OTHER_CLUSTER, 0, 0, 7, 0, STATE_VERSION, "other, seen"},
-        {ERR_OTHER_CLUSTER, 0, state_zxid(probe.tree), 0, 0, STATE_VERSION, "other entry"},
-        {ERR_OTHER_CLUSTER, 0, 0, state_zxid(probe.tree), 0, STATE_VERSION, "entry, seen"},
-        {ERR_BAD_FORMAT, 0, 0, 0, 0, STATE_VERSION + 1, "other version"},
+        {ERR_ACCESS, probe.session, 0, 0, 0, "bad secret"},
+        {ERR_SESSION_EXPIRED, 999999, 0, 0, 0, "good"},
+        {ERR_OTHER_CLUSTER, 0, 0, 0, 0xee, "other cluster"},
+        {ERR_OTHER_CLUSTER, 0, UINT64_MAX, 0, 0, "later history"},
+        {ERR_OTHER_CLUSTER, 0, 7, 0, 0, "other history"},
+        {ERR_OTHER_CLUSTER, 0, 0, UINT64_MAX, 0, "later, seen"},
+        {ERR_OTHER_CLUSTER, 0, 0, 7, 0, "other, seen"},
+        {ERR_OTHER_CLUSTER, 0, state_zxid(probe.tree), 0, 0, "other entry"},
+        {ERR_OTHER_CLUSTER, 0, 0, state_zxid(probe.tree), 0, "entry, seen"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct probe other = {0};
@@ -197,7 +148,6 @@ static void who_does_not_belong_is_refused(void **state)
         message.attach.seen = cases[i].seen;
         message.attach.stamp_ns = 1;
         memset(message.attach.cluster, cases[i].cluster, CLUSTER_ID_BYTES);
-        message.attach.state_version_min = message.attach.state_version_max = cases[i].version;
         expect_refusal(&other, &message, cases[i].code);
         assert_true(probe_expect_down(&other));
         probe_free(&other);
@@ -282,7 +232,6 @@ static void numbers_survive_a_restart(void **state)
     host_restart(host);
     probe_open(&probe, host->address, NULL);
     probe_attach(&probe, "restart");
-    assert_false(probe.last.attached.snapshot);
     probe_submit_as(&probe, 1, &request);
     probe_submit_as(&probe, 2, &request);
     probe_submit_as(&probe, 3, &request);
@@ -388,7 +337,6 @@ static void a_silent_session_expires(void **state)
     probe_send(&mount, &attach);
     assert_true(probe_expect(&mount, MESSAGE_ATTACHED));
     assert_int_equal(mount.last.attached.timeout_ms, 2000);
-    assert_true(probe_catch_up(&mount, 0));
     struct request request = probe_create("flag", (struct lifetime){.ephemeral = true});
     assert_int_equal(probe_call(&mount, &request), ERR_OK);
     assert_true(probe_catch_up(&watcher, state_zxid(mount.tree)));
@@ -451,7 +399,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         HOST_TEST(a_new_directory_becomes_a_cluster),
         HOST_TEST(a_new_cluster_begins_with_the_newest_semantics),
-        cmocka_unit_test(an_older_mount_is_waited_for),
         HOST_TEST(a_directory_has_one_replica),
         HOST_TEST(a_session_is_made_once),
         HOST_TEST(who_does_not_belong_is_refused),

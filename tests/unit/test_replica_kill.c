@@ -158,7 +158,11 @@ static void *run_load(void *arg)
 static void load_open(struct load *load, const char *servers)
 {
     char text[256];
-    struct client_options options = {.servers = servers, .view = "", .keep = (const char *const[]){"/", NULL}, .op_timeout_ms = 60000, .session_timeout_ms = 60000};
+    struct client_options options = {.servers = servers,
+                                     .view = "",
+                                     .keep = (const char *const[]){"/", NULL},
+                                     .op_timeout_ms = 60000,
+                                     .session_timeout_ms = 60000};
     pthread_mutex_init(&load->lock, NULL);
     pthread_cond_init(&load->room, NULL);
     assert_int_equal(client_open(&options, &load->client, text, sizeof text), ERR_OK);

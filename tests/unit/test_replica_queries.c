@@ -61,7 +61,7 @@ static void an_answer_has_all_that_was_done_before(void **state)
         assert_true(query_next_item(&left, &item));
         assert_string_equal(item.node.name.at, path);
     }
-    assert_int_equal(reader.count[MESSAGE_SNAPSHOT_BEGIN] + reader.count[MESSAGE_ENTRIES], 0);
+    assert_int_equal(reader.count[MESSAGE_SNAPSHOT_BEGIN] + reader.count[MESSAGE_RECORDS], 0);
     probe_free(&writer);
     probe_free(&reader);
 }

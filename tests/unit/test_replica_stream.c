@@ -1,4 +1,4 @@
-/* A replica at work: what it streams to mounts, from memory, the log and snapshots. */
+/* A replica at work: what it sends to mounts, and its snapshots. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,6 +11,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "fs/client/diff/diff.h"
+#include "replica/state/apply/changes.h"
 #include "replica/state/apply/state_check.h"
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
@@ -38,43 +40,14 @@ static void start_writer(struct host *host, struct probe *writer)
     assert_int_equal(probe_call(writer, &request), ERR_OK);
 }
 
-/* The replica's own entries may come in between: until it raises the state version no more. */
-static void assert_same_tree(struct probe *a, struct probe *b)
+static void assert_same_tree(struct probe *late, const struct probe *writer)
 {
-    do {
-        uint64_t zxid = state_zxid(a->tree) > state_zxid(b->tree) ? state_zxid(a->tree) : state_zxid(b->tree);
-        assert_true(probe_catch_up(a, zxid));
-        assert_true(probe_catch_up(b, zxid));
-    } while (state_zxid(a->tree) != state_zxid(b->tree));
-    assert_int_equal(state_digest(a->tree), state_digest(b->tree));
-}
-
-/* A mount that was away for 100 entries gets them and no snapshot: once from memory, once, after a restart, from the
- * log on disk. */
-static void who_was_away_gets_what_it_missed(void **state)
-{
-    struct host *host = *state;
-    struct probe writer = {0}, away = {0};
-    start_writer(host, &writer);
-    probe_open(&away, host->address, NULL);
-    probe_observe(&away);
-    for (int restart = 0; restart <= 1; restart++) {
-        probe_close(&away);
-        append_many(&writer, 100, 5000);
-        if (restart) {
-            probe_close(&writer);
-            host_restart(host);
-            probe_open(&writer, host->address, NULL);
-            probe_attach(&writer, "writer");
-        }
-        unsigned snapshots = away.count[MESSAGE_SNAPSHOT_BEGIN];
-        probe_open(&away, host->address, NULL);
-        probe_observe(&away);
-        assert_same_tree(&away, &writer);
-        assert_int_equal(away.count[MESSAGE_SNAPSHOT_BEGIN], snapshots);
-    }
-    probe_free(&writer);
-    probe_free(&away);
+    struct changes difference = {0};
+    assert_true(probe_catch_up(late, state_zxid(writer->tree)));
+    state_diff(late->tree, writer->tree, &difference);
+    for (size_t i = 0; i < difference.count; i++) /* Each view has its own session. */
+        assert_false(change_is_of_tree(&difference.list[i]));
+    changes_free(&difference);
 }
 
 static bool is_there_or_down(struct probe *probe)
@@ -94,7 +67,7 @@ static void a_slow_mount_holds_nobody_up(void **state)
     append_many(&writer, 60, 500 * KIB);
     slow.wanted_zxid = state_zxid(writer.tree);
     probe_until(&slow, is_there_or_down, PROBE_WAIT_MS);
-    if (slow.down) { /* it was silent for too long: it attaches again */
+    if (slow.down) { /* it was silent for too long, or too far behind: it attaches again */
         probe_close(&slow);
         probe_open(&slow, host->address, NULL);
         probe_observe(&slow);
@@ -104,7 +77,7 @@ static void a_slow_mount_holds_nobody_up(void **state)
     probe_free(&slow);
 }
 
-/* A mount comes while 2,000 znodes and more are there and being written: its copy is whole. */
+/* A client fetches the tree while 2,000 znodes and more are there and being written: its copy is whole. */
 static void a_snapshot_is_taken_while_writing_goes_on(void **state)
 {
     struct host *host = *state;
@@ -131,11 +104,13 @@ static void a_snapshot_is_taken_while_writing_goes_on(void **state)
     probe_open(&late, host->address, NULL);
     struct message attach = probe_attach_message(&late, "");
     attach.attach.observer = true;
+    attach.attach.view = false;
     probe_send(&late, &attach);
+    const uint64_t written = state_zxid(writer.tree);
     append_many(&writer, 50, 1000);
-    assert_true(probe_catch_up(&late, state_zxid(writer.tree)));
+    assert_true(probe_catch_up(&late, written));
     assert_int_equal(late.count[MESSAGE_SNAPSHOT_BEGIN], 1);
-    assert_same_tree(&late, &writer);
+    assert_true(probe_has(&late, "n0-0") && probe_has(&late, "n1-999"));
     assert_int_equal(state_digest_recompute(late.tree), state_digest(late.tree));
     probe_free(&writer);
     probe_free(&late);
@@ -242,9 +217,9 @@ static void sync_gives_the_commit_point(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        HOST_TEST(who_was_away_gets_what_it_missed),          HOST_TEST(a_slow_mount_holds_nobody_up),
-        HOST_TEST(a_snapshot_is_taken_while_writing_goes_on), HOST_TEST(snapshots_on_disk_shorten_the_start),
-        HOST_TEST(a_small_tree_has_its_snapshot_early),       HOST_TEST(sync_gives_the_commit_point),
+        HOST_TEST(a_slow_mount_holds_nobody_up),        HOST_TEST(a_snapshot_is_taken_while_writing_goes_on),
+        HOST_TEST(snapshots_on_disk_shorten_the_start), HOST_TEST(a_small_tree_has_its_snapshot_early),
+        HOST_TEST(sync_gives_the_commit_point),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/state/view.h"
-#include "replica/view/view_read.h"
 #include "tests/support/host.h"
 #include "tests/support/probe.h"
 
@@ -21,7 +19,6 @@ static void attach_view(struct probe *probe, const struct host *host, const char
 {
     probe_open(probe, host->address, NULL);
     struct message attach = probe_attach_message(probe, name);
-    attach.attach.view = true;
     probe_send(probe, &attach);
     assert_true(probe_expect(probe, MESSAGE_ATTACHED));
 }
@@ -30,28 +27,6 @@ static void ask(struct probe *probe, enum subscription_kind kind, uint64_t id, c
 {
     const struct subscribe_item list = {kind, id, {path, strlen(path)}, number};
     probe_send(probe, &(struct message){.kind = MESSAGE_SUBSCRIBE, .subscribe = {.list = &list, .count = 1}});
-}
-
-/* Whether the records that have come are in order, and end with this answer. */
-static bool answered(struct state *view, struct bytes records, uint64_t number)
-{
-    struct view_step step = {0};
-    size_t len;
-    bool found = false;
-    while (!found && view_step_len(records, &len) == ERR_OK && len > 0) {
-        assert_int_equal(view_install(view, (struct bytes){records.at, len}, &step), ERR_OK);
-        records = (struct bytes){(const uint8_t *)records.at + len, records.len - len};
-        found = step.answer_count > 0 && step.answers[step.answer_count - 1] == number;
-    }
-    view_step_free(&step);
-    return found;
-}
-
-static void await_answer(struct probe *probe, struct state *view, uint64_t number)
-{
-    do {
-        assert_true(probe_expect(probe, MESSAGE_RECORDS));
-    } while (!answered(view, probe->last.chunk, number));
 }
 
 static void call(struct probe *writer, const char *path)
@@ -64,20 +39,18 @@ static void what_is_not_there_is_answered(void **state)
 {
     struct host *host = *state;
     struct probe writer = {0}, mount = {0};
-    struct state *view = view_new();
     probe_open(&writer, host->address, NULL);
     probe_attach(&writer, "writer");
     call(&writer, "file");
     attach_view(&mount, host, "mount");
     ask(&mount, SUBSCRIBE_NAMES, ROOT_ID, "no/such/place", 1);
-    await_answer(&mount, view, 1);
+    assert_true(probe_await_answer(&mount, 1));
     ask(&mount, SUBSCRIBE_ALL, 123456789, "", 2);
-    await_answer(&mount, view, 2);
-    assert_null(node_first_child(state_node(view, ROOT_ID)));
+    assert_true(probe_await_answer(&mount, 2));
+    assert_null(node_first_child(state_node(mount.tree, ROOT_ID)));
     ask(&mount, SUBSCRIBE_NAMES, ROOT_ID, "", 3);
-    await_answer(&mount, view, 3);
-    assert_non_null(node_child(view, state_node(view, ROOT_ID), "file", 4));
-    state_free(view);
+    assert_true(probe_await_answer(&mount, 3));
+    assert_true(probe_has(&mount, "file"));
     probe_free(&mount);
     probe_free(&writer);
 }

@@ -1,5 +1,6 @@
 /* A long backlog of slow entries does not make a process fall silent. A replica answers others meanwhile, and a mount
- * keeps its session. state_apply and view_install are wrapped (tests/CMakeLists.txt), so that they take ENTRY_MS in one thread. */
+ * keeps its session. state_apply and view_install are wrapped (tests/CMakeLists.txt), so that they take ENTRY_MS in one
+ * thread. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -374,7 +374,6 @@ static void an_earlier_version_keeps_its_rules(void **state)
     struct story *story = *state;
     const struct edit detour[] = {{EDIT_APPEND, 0, {"x", 1}}, {.kind = EDIT_TRUNCATE}};
     const struct request large = creation("g", LARGE);
-    struct split *split;
     state_free(story->state);
     story->state = state_new();
     story_version(story, OLDER_VERSION);
@@ -573,8 +572,8 @@ static void a_writer_is_not_sent_its_own_body(void **state)
 {
     struct story *story = *state;
     assert_int_equal(apply_all(story, creation("f", 0)), ERR_OK);
-    struct viewer writer = {subscriber_new(subscriptions, story->state, story->session, NULL, NULL),
-                            .view = view_new(), .step.body = data_new(noise + 1, LARGE)};
+    struct viewer writer = {subscriber_new(subscriptions, story->state, story->session, NULL, NULL), .view = view_new(),
+                            .step.body = data_new(noise + 1, LARGE)};
     subscriber_allow_absent(writer.subscriber);
     assert_int_equal(subscriber_ask(writer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 1), ERR_OK);
     catch_up(story, &writer);

@@ -13,6 +13,7 @@
 #include "replica/state/apply/apply.h"
 #include "replica/state/apply/state_check.h"
 #include "replica/state/load/loader.h"
+#include "replica/state/old_rules.h"
 #include "tests/support/effort.h"
 #include "tests/support/error_name.h"
 #include "tests/support/seed.h"

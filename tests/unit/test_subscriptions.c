@@ -308,9 +308,8 @@ static struct mount *begin_story(struct run *run, const struct story *story, enu
 {
     struct mount *mount = &run->mounts[0];
     *run = (struct run){.state = story->state, .subscriptions = subscriptions_new()};
-    *mount = (struct mount){
-        .view = view_new(),
-        .subscriber = subscriber_new(run->subscriptions, run->state, story->session, NULL, NULL)};
+    *mount = (struct mount){.view = view_new(),
+                            .subscriber = subscriber_new(run->subscriptions, run->state, story->session, NULL, NULL)};
     assert_int_equal(subscriber_ask(mount->subscriber, kind, story_stat(story, path).id, ++mount->asked), ERR_OK);
     return mount;
 }

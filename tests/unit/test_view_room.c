@@ -78,8 +78,7 @@ static void a_view_learns_that_the_tree_is_full(void **state)
     assert_int_equal(viewer.step.result.code, ERR_TREE_FULL);
     assert_int_equal(state_tree_room(viewer.view), 0);
     close_viewer(subscriptions, &viewer);
-    viewer =
-        open_viewer(subscriptions, story); /* The result also comes with the session, after a reconnect. */
+    viewer = open_viewer(subscriptions, story); /* The result also comes with the session, after a reconnect. */
     assert_true(state_result(viewer.view, story->session, story->changes.number, &kept));
     assert_int_equal(kept.code, ERR_TREE_FULL);
     assert_int_equal(state_tree_room(viewer.view), 0);
@@ -160,12 +159,12 @@ static void a_view_hears_of_a_write_in_place(void **state)
     story_write(story, "f", "first");
     const struct op_write put = {story_at("f"), NO_VERSION_CHECK, &(struct edit){EDIT_PUT, 0, {"F", 1}}, .count = 1};
     apply_held(story, subscriptions, (struct request){.kind = OP_WRITE, .write = put});
-        struct viewer viewer = open_viewer(subscriptions, story);
-        subscriber_ask(viewer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 0);
-        assert_false(subscriber_work(subscriptions, viewer.subscriber, story->state));
-        catch_up(subscriptions, &viewer);
-        assert_non_null(state_node(viewer.view, story_stat(story, "f").id)->more);
-        close_viewer(subscriptions, &viewer);
+    struct viewer viewer = open_viewer(subscriptions, story);
+    subscriber_ask(viewer.subscriber, SUBSCRIBE_NAMES, ROOT_ID, 0);
+    assert_false(subscriber_work(subscriptions, viewer.subscriber, story->state));
+    catch_up(subscriptions, &viewer);
+    assert_non_null(state_node(viewer.view, story_stat(story, "f").id)->more);
+    close_viewer(subscriptions, &viewer);
     subscriptions_free(subscriptions);
     story_free(story);
 }

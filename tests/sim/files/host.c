@@ -221,7 +221,7 @@ static void start_commit(struct host *host, struct written_commit *commit)
         end_commit(submission, code);
         return;
     }
-    commit_ops_build(&ops, commit, submission->file->id, 0, state_version(mount_tree(host->mount)));
+    commit_ops_build(&ops, commit, submission->file->id, 0);
     const struct request request = commit_ops_request(&ops);
     if (commit->stage.bytes)
         (void)drafts_prepare(host->mount, DO_PUT, &request);
