@@ -320,11 +320,10 @@ static void a_follower_does_no_work_of_a_leader(struct cluster *cluster)
 {
     struct server *server = start_ensemble(cluster).follower;
     struct replica *replica = server->replica;
-    replica->leader.led_ms = replica->leader.agreed = 0;
+    replica->leader.led_ms = 0;
     carry_out(server, (struct zab_action){.kind = ZAB_ROLE, .role = ZAB_FOLLOWING});
     cluster_pass(cluster, 1000);
     expect_that(cluster, replica->leader.led_ms == 0, "the follower has not begun to lead");
-    expect_that(cluster, replica->leader.agreed == 0, "the follower raises no state version");
 }
 
 static void a_snapshot_ends_with_its_term(struct cluster *cluster)

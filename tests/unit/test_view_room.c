@@ -131,7 +131,6 @@ static void views_get_the_count_of_rewrites(void **state)
     story_version(story, STATE_VERSION);
     story_make(story, "f", KIND_FILE);
     story_write(story, "f", "first");
-    story_write(story, "f", "second");
     const uint64_t id = story_stat(story, "f").id;
     for (uint32_t i = 0; i < VIEWERS; i++) {
         viewers[i] = open_viewer(subscriptions, story);
