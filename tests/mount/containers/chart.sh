@@ -198,10 +198,6 @@ ensure_keys() { # VARIABLE=VALUE...
     env SECRET=keys CREATES_KEYS=true PACTFS_KEY=missing REPLICAS_URL="file://$WORK/missing" CALL_API='cat >secret.json' "$@" \
         "$CHART/scripts/ensure-keys"
 }
-with_older_pactctl() { PATH=$WORK/older:$PATH "$@"; }
-mkdir older
-printf '#!/bin/sh\ncase $* in *--without*) exit 2 ;; esac\nexec "%s" "$@"\n' "$PACT_BIN/pactctl" >older/pactctl
-chmod +x older/pactctl
 tolerates() { ctl --json health | jq -e ".healthy and .failure_tolerance == $1"; }
 
 mkdir job
@@ -231,14 +227,12 @@ cp 'backups/a copy' data-3/contradicted-100000005
 start_replica 3 --silence 1000
 eventually eval 'ctl --json health | jq -e ".healthy and .last_copies[0].id == 3"'
 check "  also if the last replica keeps a backup of lost writes" not prepare_upgrade new
-check "  also with a pactctl that lacks --without" not with_older_pactctl prepare_upgrade new
 check "other values may change meanwhile" prepare_upgrade old
 start_replica 1 --silence 1000
 eventually tolerates 1
 stop_replica 3
 eventually tolerates 0
 check "an upgrade that has stopped the last replica may be rolled back" prepare_upgrade new
-check "  also with a pactctl that lacks --without" with_older_pactctl prepare_upgrade new
 stop_ensemble
 PACTFS_SERVERS=${SERVERS%%,*} # pactctl waits some seconds for each stopped server.
 check "a replica with data needs no leader" await_data 1

@@ -1,8 +1,8 @@
 #!/bin/bash
 # The Helm chart and the commands of docs/kubernetes.md work on a real cluster with three nodes. Restricted pods write, watch, hold
 # locks and keep ZooKeeper sessions through upgrades, rollbacks and changes of members. Then a mount, a node and all volumes are lost.
-# The first installation has the chart and the programs of the last release, and is upgraded on full nodes. Commands fail, and are corrected.
-# PACT_EARLIER_BIN names other programs to install first.
+# The first installation has the chart and the programs of the last release, and is upgraded on full nodes. Commands fail, and are
+# corrected. PACT_EARLIER_BIN names other programs to install first.
 # STEPS="NAME …" chooses the steps after the installation.
 # Label: soak
 # shellcheck disable=SC2016,SC2317  # the pods' shells expand what they are given, and the steps are called by name

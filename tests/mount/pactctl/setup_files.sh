@@ -89,6 +89,8 @@ sed -E 's/^(.{40}).{8}/\1AAAAAAAA/' "$WORK/mount" >"$WORK/mistyped"
 refuses 1 "incomplete or damaged" join_with mistyped b
 sed 's/-2:/-3:/' "$WORK/mount" >"$WORK/newer"
 refuses 1 "newer pactctl" join_with newer b
+sed 's/-2:/-1:/' "$WORK/mount" >"$WORK/older"
+refuses 1 "run pactctl invite again" join_with older b
 on b join "$(<"$WORK/mount")" 2>"$WORK/out"
 check "an invitation as an argument is refused, and is not repeated" \
     test "$? $(grep -c pactfs-invitation "$WORK/out")" = "2 0"

@@ -44,7 +44,6 @@ while read -r name rule; do
     check "$rule" play "$KEYS/mount.key" "$name"
 done <<'END'
 other_version          another version is refused
-version_2              the version of releases before 1.8.0 is refused
 both_hellos            the two HELLOs of 1.8.0 get one answer
 damaged_hello          a HELLO with a wrong checksum or length is dropped
 repeated_hello         a repeated HELLO gets the same answer, and none once the link is open
@@ -71,6 +70,8 @@ stop_pactd
 
 KEYS='' DATA=$WORK/keyless
 start_leader
+check "the version of releases before 1.8.0 is refused" play none version_2
+check "the log names the cause" eventually grep 'turned away: .*releases before 1.8.0' "$WORK/pactd.log"
 check "a replica without a key gives the status" play none status
 check "that replica refuses a client with a key" play "$WORK/keys/mount.key" refused 25 "$CLUSTER"
 stop_pactd

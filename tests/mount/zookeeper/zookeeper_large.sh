@@ -70,7 +70,7 @@ fi
 check "the replicas agree" eventually same_digests
 stop_ensemble
 
-echo "# TLS, and an older state version"
+echo "# TLS"
 port=$(free_ports 1)
 make_authority authority
 make_certificate authority server /CN=server
