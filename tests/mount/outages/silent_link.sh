@@ -18,13 +18,13 @@ declare -A callers
 # The mount trusts its view for 100 ms after an answer, and nothing shows the end of that time.
 cut_link() { sync "$far" && freeze "$relay" && sleep 0.1; }
 mend_link() { kill -CONT "$relay"; }
-begin() { # CALL PATH [PREFIX...]
+launch() { # CALL PATH [PREFIX...]
     "${@:3}" sh -c "${CALLS[$1]}" "$far/$2" 2>"$WORK/${2//\//-}.error" &
     callers[$2]=$!
-    eventually waits_or_has_exited $!
 }
+begin() { launch "$@" && eventually waits_or_has_exited $!; }
 succeeds() { wait "${callers[$1]}" && sync "$near"; }
-fails_with() { ! wait "${callers[$1]}" && grep "$2" "$WORK/${1//\//-}.error"; } # PATH TEXT
+fails_with() { ! wait "${callers[$1]}" && cat "$WORK/${1//\//-}.error" && grep -q "$2" "$WORK/${1//\//-}.error"; } # PATH TEXT
 has() { sync "$near" && [[ $(<"$near/$1") == "$2" ]]; }
 
 check_withdrawn() { # DIRECTORY
@@ -37,7 +37,8 @@ check_withdrawn() { # DIRECTORY
     cut_link
     chmod 644 "$near/$1"/file/*/f
     chmod 700 "$near/$1/above"
-    for case in "${cases[@]}"; do begin "${case#*/}" "$1/$case/f" "${user[@]}"; done
+    for case in "${cases[@]}"; do launch "${case#*/}" "$1/$case/f" "${user[@]}"; done
+    for case in "${cases[@]}"; do eventually waits_or_has_exited "${callers[$1/$case/f]}"; done
     mend_link
     for case in "${cases[@]}"; do
         check "$1: $case is denied" fails_with "$1/$case/f" 'Permission denied'
@@ -102,6 +103,45 @@ before=$VALUE
 "${user[@]}" mkdir "$far/team/open"/{1..20}
 value_of "$far/.pact/calls" mkdir
 check "the kernel need not repeat an allowed call" test $((VALUE - before)) -lt 25
+stop_mount "$far"
+
+echo "# a call that the kernel holds up"
+mount_far -o session_timeout=300s,op_timeout=300s
+install -d -m 777 "$near"/held{,/in}
+sync "$far"
+"${user[@]}" ls "$far/held/in" >/dev/null
+cut_link
+chmod 700 "$near/held"
+sync "$near"
+# Root's call keeps the directory locked, so the user's call waits with a path that it has followed already.
+begin mkdir held/in/root
+launch mkdir held/in/f "${user[@]}"
+waits_for_directory() { has_exited "$1" || { [[ $(<"/proc/$1/comm") == mkdir ]] && grep -q '^State:.D' "/proc/$1/status"; }; }
+eventually waits_for_directory $!
+freeze "${REPLICA_PIDS[1]}"
+mend_link
+sleep 0.5 # A new mode puts the paths in doubt for 250 ms, and nothing shows the end of that time.
+kill -CONT "${REPLICA_PIDS[1]}"
+check "a withdrawn permission stops it" fails_with held/in/f 'Permission denied'
+wait "${callers[held/in/root]}"
+# shellcheck disable=SC2016  # The inner shell expands it.
+check "a path that begins below that directory is allowed" sh -c 'cd "$0" && "$@" mkdir below' "$far/held/in" "${user[@]}"
+# shellcheck disable=SC2016  # The inner shell expands it.
+check "  also from a descriptor" sh -c 'exec 3<"$0" && "$@" rmdir /proc/self/fd/3/below' "$far/held/in" "${user[@]}"
+
+echo "# removals that the kernel repeats while the new mode arrives"
+removals_are_denied() { # DIRECTORY
+    local name status=0
+    install -d -m 777 "$near/$1"/{1..8} && touch "$near/$1"/{1..8}/f && sync "$far" && cat "$far/$1"/*/f || return
+    cut_link
+    chmod 700 "$near/$1"
+    for name in {1..8}; do launch remove "$1/$name/f" "${user[@]}"; done
+    sleep "0.0$((RANDOM % 10))"
+    mend_link
+    for name in {1..8}; do fails_with "$1/$name/f" 'Permission denied' || status=1; done
+    return $status
+}
+for round in {1..20}; do check "round $round" removals_are_denied "round-$round"; done
 stop_mount "$far"
 
 echo "# a lost session"
