@@ -51,8 +51,8 @@ serves given-back 5
 find_released b911d34cae97 || { leave_out "$RELEASED" && finish; }
 configure_hosts 1
 write_zookeeper 1
-PACT_BIN=$RELEASED start_replica 1 --state-version 17
+PACT_BIN=$RELEASED start_replica 1 --state-version 16
 PACT_BIN=$RELEASED eventually ctl limits file=2M || fail "1.8.0 takes no write"
 stop_members 1
-check "a cluster below state version 18 is refused" prints 1 'upgrade all members first' convert from 1 -n
+check "data below state version 17 is refused" prints 1 'upgrade all members first' convert from 1 -n
 finish
