@@ -4,9 +4,11 @@
  *
  *   change  changes /fleet/file: the milliseconds from the submission until the last client has the change
  *   lost    how many sessions have expired so far
+ *   busiest the largest share of a processor, in percent, that one thread has used in a second since the last such line
  *
- * One thread takes the turns of many clients. It skips the turns in which a client only looks whether its link is
- * silent. Those turns send nothing, but one machine has too few processors for them. */
+ * Each thread takes the turns of many clients, and `busiest` shows whether it has time to spare. It skips the turns in
+ * which a client only looks whether its link is silent. Those turns send nothing, but one machine has too few
+ * processors for them. */
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -16,6 +18,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "fs/client/client_internal.h"
@@ -28,11 +31,11 @@
 #include "tests/bench/bench.h"
 
 enum {
-    DESCRIPTORS_EACH = 4, /* A client has three, and the process needs some of its own. */
-    CLIENTS_EACH = 5000,  /* the most in one process */
-    OPENING = 256,        /* clients of one process that connect at once at the start */
+    DESCRIPTORS_EACH = 8, /* A client has seven while it asks other replicas, and the process needs some too. */
+    CLIENTS_EACH = 1000,  /* the most in one process */
+    OPENING = 64,         /* clients of one process that connect at once at the start */
     EVENTS = 256,
-    PATIENCE_MS = 120000,
+    PATIENCE_MS = 60000,
 };
 
 static const struct where file = {ROOT_ID, {"fleet/file", sizeof "fleet/file" - 1}};
@@ -41,6 +44,7 @@ static const struct where file = {ROOT_ID, {"fleet/file", sizeof "fleet/file" - 
 struct tally {
     atomic_size_t ready, lost, reached; /* clients */
     atomic_size_t wanted;               /* the size that a client must see to count as reached */
+    atomic_size_t busiest;              /* percent */
 };
 
 struct mount {
@@ -105,12 +109,24 @@ static void count_news(struct mount *mount)
     tally->reached++;
 }
 
+static void poll_fd(struct mount *mount, int fd)
+{
+    epoll_ctl(epoll_fd, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN, .data.ptr = mount});
+}
+
+static void poll_probe(struct mount *mount, const struct probe *probe)
+{
+    struct pollfd fds[PROBE_REPLICAS];
+    for (size_t i = probe != NULL ? probe_fds(probe, fds) : 0; i > 0; i--)
+        poll_fd(mount, fds[i - 1].fd);
+}
+
 /* A new dial can have the number of the last one, which left the epoll set when it was closed. */
 static void poll_dial(struct mount *mount, bool was_up)
 {
     const int fd = mount->client->dial != NULL ? dial_fd(mount->client->dial) : -1;
     if (fd >= 0 && (fd != mount->polled_fd || !was_up))
-        epoll_ctl(epoll_fd, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN, .data.ptr = mount});
+        poll_fd(mount, fd);
     mount->polled_fd = fd;
 }
 
@@ -121,6 +137,7 @@ static void take_turn(struct mount *mount)
     uint32_t wait_ms;
     client_turn(client, &wait_ms);
     poll_dial(mount, was_up && client->up);
+    poll_probe(mount, client->move.probe);
     if (mount->has_news)
         count_news(mount);
     if (!mount->is_ready && client->ready) {
@@ -134,6 +151,21 @@ static void take_turn(struct mount *mount)
                         only_watches ? learner_deadline(client->learner) : clock_boot_ms() + wait_ms);
 }
 
+static void note_load(uint64_t now_ms)
+{
+    static uint64_t since_ms;
+    static clock_t used_before;
+    if (now_ms < since_ms + 1000)
+        return;
+    const clock_t used = clock();
+    const size_t percent = (size_t)(used - used_before) / (CLOCKS_PER_SEC / 1000) * 100 / (now_ms - since_ms);
+    size_t most = tally->busiest;
+    while (percent > most && !atomic_compare_exchange_weak(&tally->busiest, &most, percent)) {
+    }
+    since_ms = now_ms;
+    used_before = used;
+}
+
 static _Noreturn void serve_mounts(size_t count)
 {
     struct mount *mounts = mem_array(count, sizeof *mounts), *mount;
@@ -144,6 +176,7 @@ static _Noreturn void serve_mounts(size_t count)
         while (opened < count && opening < OPENING)
             open_mount(&mounts[opened++]);
         const uint64_t now_ms = clock_boot_ms();
+        note_load(now_ms);
         for (int i = 0; i < EVENTS && (mount = timer_wheel_take(&timers, now_ms)) != NULL; i++)
             take_turn(mount);
         const uint64_t next_ms = number_max(timer_wheel_next_ms(&timers), now_ms);
@@ -155,10 +188,16 @@ static _Noreturn void serve_mounts(size_t count)
 
 /* --- the process that writes and reports --- */
 
-static void call_once(struct client *writer, const struct request *request)
+/* The writer loses its replica and its session like any client. Each of its requests may be repeated. */
+static void call_until_done(struct client *writer, const struct request *request)
 {
     struct result result;
-    const int code = client_call(writer, request, &result);
+    const uint64_t until_ms = clock_boot_ms() + PATIENCE_MS;
+    int code;
+    while (((code = client_call(writer, request, &result)) == ERR_NO_QUORUM || code == ERR_SESSION_EXPIRED ||
+            code == ERR_OUTCOME_UNKNOWN) &&
+           clock_boot_ms() < until_ms)
+        usleep(10000);
     if (code != ERR_OK && code != ERR_EXISTS)
         bench_fail("bench_fleet: a request failed: %s", error_text(code));
 }
@@ -173,10 +212,10 @@ static struct client *open_writer(void)
         bench_fail("bench_fleet: the writer cannot connect. %s", text);
     struct request request = {.kind = OP_CREATE, .create = {.at = file, .kind = KIND_DIRECTORY, .mode = 0755}};
     request.create.at.path.len = strlen("fleet");
-    call_once(writer, &request);
+    call_until_done(writer, &request);
     request.create.at = file;
     request.create.kind = KIND_FILE;
-    call_once(writer, &request);
+    call_until_done(writer, &request);
     return writer;
 }
 
@@ -214,7 +253,7 @@ static void change_file(struct client *writer, size_t count)
     const struct edit edit = {.kind = EDIT_TRUNCATE, .offset = ++tally->wanted};
     const struct op_write write = {.at = file, .version = NO_VERSION_CHECK, .edits = &edit, .count = 1};
     const double begun_us = bench_now_us();
-    call_once(writer, &(struct request){.kind = OP_WRITE, .write = write});
+    call_until_done(writer, &(struct request){.kind = OP_WRITE, .write = write});
     print_when_all(&tally->reached, count, begun_us);
 }
 
@@ -242,6 +281,8 @@ int main(int argc, char **argv)
             change_file(writer, count);
         else if (strcmp(text, "lost\n") == 0)
             printf("%zu\n", (size_t)tally->lost);
+        else if (strcmp(text, "busiest\n") == 0)
+            printf("%zu\n", (size_t)atomic_exchange(&tally->busiest, 0));
         else
             bench_fail("bench_fleet: no such command: %s", text);
     }
