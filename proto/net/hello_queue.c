@@ -1,15 +1,18 @@
 #include "proto/net/hello_queue.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
 
 #include "proto/base/hash_table.h"
 #include "proto/base/memory.h"
+#include "proto/base/number.h"
 
 enum {
     HELLO_SLICE_MS = 2, /* A run begins no handshake after this time. */
     HELLO_SHARE = 4,    /* Handshakes get one part in so many of the time of a port that is behind. */
+    HELLO_REST_MAX_MS = LINK_HANDSHAKE_MS / 2, /* The process may have stood still during a handshake. */
 };
 
 struct waiting_hello {
@@ -29,6 +32,7 @@ static struct waiting_hello *find_hello(const struct hello_queue *queue, const s
 
 static void free_hello(struct hello_queue *queue, struct waiting_hello *waiting)
 {
+    assert(queue->by_connection != NULL);
     HASH_DEL(queue->by_connection, waiting);
     DL_DELETE(queue->by_age, waiting);
     free(waiting);
@@ -80,5 +84,5 @@ void hello_queue_serve(struct hello_queue *queue, uint64_t now_ms, bool is_behin
             spent_ms += answer(arg, &newest->route, newest->bytes);
         free_hello(queue, newest);
     }
-    queue->rest_until_ms = now_ms + HELLO_SHARE * spent_ms;
+    queue->rest_until_ms = now_ms + number_min(HELLO_SHARE * spent_ms, HELLO_REST_MAX_MS);
 }

@@ -65,6 +65,10 @@ static void links_get_most_of_the_time_of_a_port_that_is_behind(void **unused)
     expect_run(&queue, START_MS + 39, true, 10, "");
     expect_run(&queue, START_MS + 40, true, 10, "d");
     expect_run(&queue, START_MS + 50, false, 1, "cb");
+    assert_true(add(&queue, route_of(5, 0), 'f', START_MS + 60));
+    expect_run(&queue, START_MS + 60, true, 60000, "f"); /* A stall is no reason for a long rest. */
+    expect_run(&queue, START_MS + LINK_HANDSHAKE_MS - 1, true, 10, "a");
+    assert_true(add(&queue, route_of(6, 0), 'g', START_MS + LINK_HANDSHAKE_MS));
     hello_queue_clear(&queue);
     assert_true(hello_queue_is_empty(&queue));
 }
