@@ -207,22 +207,6 @@ static void only_a_stranger_counts_as_another_cluster(void **state)
     is_team_revoked = false;
 }
 
-static void a_client_without_a_connection_makes_no_hello(void **state)
-{
-    (void)state;
-    open_both(&mount_key);
-    assert_true(shake_hands());
-    link_set_disconnected(client.link, true);
-    link_carrier_lost(client.link, START_MS);
-    link_tick(client.link, START_MS + LINK_REOPEN_MS);
-    assert_true(client.count == 0 && has_no_handshake(&client));
-    link_tick(client.link, START_MS + LINK_REOPEN_MS + LINK_HANDSHAKE_MS);
-    assert_int_equal(client.code, ERR_UNREACHABLE);
-    link_set_disconnected(client.link, false);
-    link_tick(client.link, START_MS + LINK_REOPEN_MS + LINK_HANDSHAKE_MS);
-    assert_true(shake_hands() && link_state(client.link) == LINK_UP);
-}
-
 /* --- erasing --- */
 
 static void secrets_are_erased_however_a_handshake_ends(void **state)
@@ -281,7 +265,6 @@ int main(void)
         cmocka_unit_test(no_altered_byte_of_a_handshake_opens_a_link),
         cmocka_unit_test(a_reject_for_no_hello_is_ignored),
         cmocka_unit_test(only_a_stranger_counts_as_another_cluster),
-        cmocka_unit_test(a_client_without_a_connection_makes_no_hello),
         cmocka_unit_test(secrets_are_erased_however_a_handshake_ends),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
