@@ -142,7 +142,9 @@ static void check_expires(struct cluster *cluster, uint64_t session)
         struct mount *mount = cluster->mounts[i];
         struct client_info info;
         mount_info(mount, &info);
-        if (info.session == session && info.remaining_ms > 0 && mount->has_programs) /* Others can lose all grants. */
+        const bool keeps_access =
+            mount->has_programs || mount->key_name == KEY_OF_MOUNT; /* Others can lose all grants. */
+        if (info.session == session && info.remaining_ms > 0 && keeps_access)
             violated(cluster, "Expiry", "session %llu is closed for silence; mount %u counts on it for %lld ms more",
                      LLU(session), i, (long long)info.remaining_ms);
     }
@@ -171,7 +173,7 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
     zk_judge(cluster, entry, result);
     if (entry->session == 0 || (result->none && is_left_behind(cluster, entry)))
         return;
-    if (result->none)
+    if (result->none && !cluster->may_repeat_numbers)
         violated(cluster, "ExactlyOnce", "entry %llx, number %llu of session %llu, is a duplicate or leaves a gap",
                  LLU(entry->zxid), LLU(entry->number), LLU(entry->session));
     if (result->none || result->code == ERR_NO_SESSION)
@@ -198,7 +200,9 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
         return;
     }
     if (!op) {
-        if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request) && !files_have_asked(entry))
+        /* A script makes its requests without check_called. */
+        if (entry->request.kind != OP_NOOP && !is_rewritten(&entry->request) && !files_have_asked(entry) &&
+            !cluster->options.script)
             violated(cluster, "Integrity", "entry %llx was asked for by nobody", LLU(entry->zxid));
         return;
     }

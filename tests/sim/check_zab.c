@@ -100,7 +100,7 @@ void check_leads(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t 
     struct check *check = cluster->check;
     const struct term *known = term_of(cluster, epoch);
     cluster->outcome->counts.leaders++;
-    if (cluster->options.script)
+    if (cluster->may_fork)
         return;
     if (known && known->leader != id)
         violated(cluster, "Leadership", "replicas %u and %u both lead epoch %u", known->leader, id, epoch);
@@ -120,7 +120,7 @@ void check_leads(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t 
 void check_follows(struct cluster *cluster, uint32_t id, uint32_t epoch, uint64_t delivered)
 {
     const struct term *term = term_of(cluster, epoch);
-    if (cluster->options.script)
+    if (cluster->may_fork)
         return;
     if (!term)
         violated(cluster, "Leadership", "replica %u follows in epoch %u, which nobody leads", id, epoch);
@@ -181,7 +181,7 @@ void check_proposes(struct cluster *cluster, uint32_t id, const struct item *ite
 {
     struct check *check = cluster->check;
     struct term *term = term_of(cluster, epoch_of(item->zxid));
-    if (cluster->options.script)
+    if (cluster->may_fork)
         return;
     if (!term || term->leader != id) {
         violated(cluster, "Leadership", "replica %u broadcasts " X " without leading its epoch", id, item->zxid);
@@ -306,7 +306,7 @@ void check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct 
 {
     const struct check *check = cluster->check;
     size_t index = after == 0 ? 0 : place(check, after) + 1;
-    if (cluster->outcome->failed || cluster->options.script)
+    if (cluster->outcome->failed || cluster->may_fork)
         return;
     if (after > check_committed(cluster))
         violated(cluster, "PrefixConsistency", "replica %u stands at " X ", which nobody delivered", id, after);
@@ -324,7 +324,7 @@ void check_applied(struct cluster *cluster, uint32_t id, uint64_t zxid, uint64_t
 {
     const struct check *check = cluster->check;
     size_t index = place(check, zxid);
-    if (cluster->options.script)
+    if (cluster->may_fork)
         return;
     if (index >= check->count || check->order[index].item->zxid != zxid) {
         violated(cluster, "Agreement", "replica %u has applied " X ", which nobody delivered", id, zxid);
@@ -342,7 +342,7 @@ void check_loaded(struct cluster *cluster, uint32_t id, const struct state *stat
 {
     const struct check *check = cluster->check;
     uint64_t zxid = state_zxid(state);
-    if (zxid == 0 || cluster->options.script)
+    if (zxid == 0 || cluster->may_fork)
         return;
     size_t index = place(check, zxid);
     if (index >= check->count || check->order[index].item->zxid != zxid)

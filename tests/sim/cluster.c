@@ -318,6 +318,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
         cluster->counter_last = 0;
         cluster->carriers = carriers_new();
     }
+    cluster->founders = cluster->alone_until_us != 0 ? 1u << 1 : (2u << cluster->server_count) - 2;
     cluster->arena = arena_new();
     cluster->network = network_new(cluster);
     if (options->ambushes) /* A second question then often comes before the answer to the first. */
@@ -381,7 +382,9 @@ void cluster_run(const struct cluster_options *options, struct outcome *outcome)
         slow_run(&cluster);
     else
         cluster_pass(&cluster, options->duration_ms);
-    if (!outcome->failed && !options->script)
+    for (unsigned i = 0; i < cluster.server_count; i++)
+        server_check_failures(cluster.servers[i]);
+    if (!outcome->failed)
         check_end(&cluster);
     outcome->hash = cluster.hash;
     outcome->at_us = cluster.now_us;

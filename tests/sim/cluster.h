@@ -95,8 +95,7 @@ struct cluster_options {
     uint32_t snapshot_every; /* entries; 0: as the seed says */
     uint32_t stall_ms;       /* SLOW_STALLS stalls only the leader, each time for so long; 0: as the seed says */
     uint64_t duration_ms;
-    /* Takes the place of mounts, clients and faults, and starts the replicas itself. It may found several ensembles, so
-     * the checks of the one order are off. NULL: there is none. */
+    /* Takes the place of mounts, clients and faults, and starts the replicas itself. NULL: there is none. */
     void (*script)(struct cluster *cluster);
 };
 
@@ -166,6 +165,11 @@ struct cluster {
     struct event_queue queue;
     unsigned server_count, mount_count;
     bool healed; /* The faults are over. */
+    /* A script has begun a second history, by a recovery, a restore or another founding. The checks that compare with
+     * the one order of entries are off from then on. */
+    bool may_fork;
+    bool may_repeat_numbers; /* A script logs a session's number twice, which no leader would do. */
+    unsigned founders;       /* a bit for the id of each founding member */
     bool large_files, has_drafts;
     uint64_t alone_until_us;  /* Replica 1 founds the ensemble alone, and the others come then; 0: all are founders. */
     bool syncs_in_loop;       /* A fast disk is synced as in an ensemble without ZooKeeper clients. */

@@ -1,9 +1,11 @@
-/* Checks Lease of contract.h. A script may found several ensembles whose sessions share ids, so scripts have no leases.
- */
+/* Checks Lease of contract.h. */
 #include <inttypes.h>
 
 #include "proto/base/number.h"
+#include "replica/state/access/access.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply.h"
+#include "replica/state/principal.h"
 #include "tests/sim/check_internal.h"
 #include "tests/sim/server_internal.h"
 
@@ -42,7 +44,7 @@ void leases_grant(struct server *server, uint64_t session, uint64_t asked_us)
     for (size_t i = items_after(log, state_zxid(replica->state)); i < log->count; i++)
         require(server, log->list[i]->expired_session != session, "Lease",
                 "renews session %" PRIu64 ", which expires at %" PRIx64, session, log->list[i]->zxid);
-    if (!lives || server->cluster->options.script)
+    if (!lives || server->cluster->may_fork) /* The sessions of two histories may share ids. */
         return;
     const uint64_t for_us = (uint64_t)info.timeout_ms * MS * (info.client ? PERCENT : MOUNT_LEASE_PERCENT) / PERCENT;
     if (asked_us + for_us > owed_until_us(server, session) &&
@@ -88,6 +90,13 @@ static bool is_deposed(const struct server *server)
     return false;
 }
 
+/* The session of a revoked key ends at once. */
+static bool is_revoked(const struct state *state, const struct session_info *info)
+{
+    return state_host_is_revoked(state, info) ||
+           (info->principal != PRINCIPAL_MOUNT && !principal_has_access(state, info->principal));
+}
+
 /* A client that takes its session over trusts that session from its request on. A session whose close is applied gets
  * a second close when its znodes are deleted. */
 void leases_check_proposal(struct server *server, const struct item *item)
@@ -98,7 +107,8 @@ void leases_check_proposal(struct server *server, const struct item *item)
     item_decode(server->cluster, item, &entry);
     if (entry.request.kind == OP_TAKE_SESSION && !is_deposed(server))
         leases_grant(server, entry.request.take_session.session, server->cluster->now_us);
-    if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing)
+    if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing &&
+        !is_revoked(server->replica->state, &info))
         require(server, process_now_us(server) >= owed_until_us(server, session), "Lease",
                 "ends session %" PRIu64 " before its lease", session);
 }

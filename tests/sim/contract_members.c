@@ -40,7 +40,7 @@ static bool find_former(const struct server *server, uint64_t zxid, struct bytes
     *text = state_membership(server->replica->state, &logged_zxid);
     if (!former && logged_zxid < zxid)
         return true;
-    if (!former && cluster->options.script && store_snapshot_zxid(server->replica->store) != 0)
+    if (!former && cluster->may_fork && store_snapshot_zxid(server->replica->store) != 0)
         return false;
     for (size_t i = 0; !find_list(server, zxid) && (item = check_entry(cluster, i)) && item->zxid < zxid; i++)
         former = item->sets_members ? item : former;

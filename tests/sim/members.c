@@ -16,10 +16,13 @@ WRAP(members_change);
 
 /* --- lists --- */
 
-static void list_machines(uint32_t count, struct membership *members)
+/* `ids` has a bit for each member, which runs on the machine of its own number. */
+static void list_machines(unsigned ids, struct membership *members)
 {
     members->count = 0;
-    for (uint32_t id = 1; id <= count; id++) {
+    for (uint32_t id = 1; id <= SERVERS_MAX; id++) {
+        if (!(ids >> id & 1))
+            continue;
         struct listed listed = {.id = id, .vote = MEMBER_VOTES, .any = true, .place = {.host = SERVER_HOST}};
         listed.place.peer_port = (uint16_t)id;
         listed.place.client_port = (uint16_t)(CLIENT_PORTS + id);
@@ -31,7 +34,7 @@ static void list_machines(uint32_t count, struct membership *members)
 static void read_list(const struct cluster *cluster, struct bytes text, struct membership *members)
 {
     if (text.len == 0) {
-        list_machines(cluster->alone_until_us != 0 ? 1 : cluster->server_count, members);
+        list_machines(cluster->founders, members);
         return;
     }
     int code = membership_read(text, members);
@@ -54,7 +57,7 @@ static void find_voters(const struct cluster *cluster, struct bytes text, struct
 static bool changed_by(struct cluster *cluster, const struct item *item, struct zab_list *list)
 {
     struct entry entry;
-    if (!cluster->options.members || !item->sets_members)
+    if (!item->sets_members)
         return false;
     item_decode(cluster, item, &entry);
     find_voters(cluster, entry.request.set_members.list, list);
@@ -90,7 +93,7 @@ void members_choose_list(struct server *server)
     uint64_t lists = 1;
     read_list(cluster, (struct bytes){0}, &chosen);
     if (!membership_find(&chosen, server->id))
-        list_machines(cluster->server_count, &chosen);
+        list_machines((2u << cluster->server_count) - 2, &chosen);
     for (size_t i = 0; (item = check_entry(cluster, i)) != NULL; i++) {
         if (!item->sets_members)
             continue;
@@ -247,16 +250,24 @@ bool members_suffice(struct cluster *cluster, unsigned set)
     return suffice;
 }
 
+/* A script may run a member on any machine. A replica with a damaged disk may have acknowledged the entry before the
+ * damage. */
+static bool member_holds(const struct cluster *cluster, uint32_t id, const struct item *item)
+{
+    for (unsigned i = 0; i < cluster->server_count; i++) {
+        struct server_view view;
+        server_view(cluster->servers[i], &view);
+        if (view.id == id && (view.damaged || server_holds(cluster->servers[i], item->zxid, item->hash)))
+            return true;
+    }
+    return false;
+}
+
 static bool is_held(struct cluster *cluster, const struct zab_list *list, const struct item *item)
 {
     size_t holders = 0;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct server *server = cluster->servers[list->voters[i].id - 1];
-        struct server_view view;
-        server_view(server, &view);
-        /* A replica with a damaged disk may have acknowledged the entry before the damage. */
-        holders += view.damaged || server_holds(server, item->zxid, item->hash);
-    }
+    for (size_t i = 0; i < list->count; i++)
+        holders += member_holds(cluster, list->voters[i].id, item);
     return holders > list->count / 2;
 }
 

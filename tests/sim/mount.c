@@ -148,6 +148,16 @@ static void on_state(void *arg, enum client_state state, uint64_t session)
     mount->cluster->outcome->counts.sessions += state == CLIENT_CONNECTED;
 }
 
+static struct client_events view_events(struct mount *mount)
+{
+    return (struct client_events){.arg = mount,
+                                  .changed = on_changed,
+                                  .replaced = on_replaced,
+                                  .changes = on_changes,
+                                  .resync = on_resync,
+                                  .idle = on_idle};
+}
+
 /* --- life --- */
 
 static const char *const *choose_keep(const struct mount *mount)
@@ -189,13 +199,8 @@ static void start_client(struct mount *mount)
         options.session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS;
         options.op_timeout_ms = DEFAULT_OP_TIMEOUT_MS;
     }
-    options.events = (struct client_events){.arg = mount,
-                                            .changed = on_changed,
-                                            .replaced = on_replaced,
-                                            .changes = on_changes,
-                                            .resync = on_resync,
-                                            .idle = on_idle,
-                                            .state = on_state};
+    options.events = view_events(mount);
+    options.events.state = on_state;
     int code = client_new(&options, &mount->client, text, sizeof text);
     assert(code == ERR_OK);
     mount->dead = mount->leaving = mount->reloaded = false;
@@ -297,12 +302,17 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     return mount;
 }
 
+/* The checks of a view do not know the grants of a script's own keys. */
 static void start_idle_client(struct mount *mount, const char *servers)
 {
+    view_check_free(mount->view);
+    mount->view = mount->key_name == KEY_OF_MOUNT && !mount->asks_only ? view_check_new(mount) : NULL;
+    mount->position = 0;
     const struct client_options options = {.servers = servers,
                                            .view = mount->asks_only ? NULL : "/",
                                            .asks_only = mount->asks_only,
-                                           .keys.name = mount->key_name};
+                                           .keys.name = mount->key_name,
+                                           .events = mount->view ? view_events(mount) : (struct client_events){0}};
     char text[256];
     struct process *before = process_enter(&mount->process);
     const int code = client_new(&options, &mount->client, text, sizeof text);

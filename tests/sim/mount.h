@@ -23,7 +23,7 @@ struct mount {
     bool resumes;                     /* Its client has taken over from another, and has no tree yet. */
     struct host *host;                /* NULL if no program uses open files here */
     struct dial *dials[SERVERS_MAX];  /* its own link, and those of its probes; NULL: none now */
-    struct view_check *view;          /* NULL if it is idle */
+    struct view_check *view;          /* NULL if a script has given it another key, or asks_only */
     const char *const *keep;          /* as in client_options */
     uint64_t position;                /* the zxid of its tree, as last seen */
     bool dead;        /* Its process is being killed: nothing that the client still does has an effect. */

@@ -83,6 +83,12 @@ void operator_start_with(struct cluster *cluster, unsigned machine, const struct
     server_crash(server, POWER_LOST);
     server->process.wall_ns = YEARS_LATER_NS;
     server->process.drift_ppm = 0;
+    cluster->may_fork |= command->recover || command->restore;
+    if (check_committed(cluster) == 0) {
+        cluster->founders = 0;
+        for (unsigned id = 1; id <= SERVERS_MAX; id++)
+            cluster->founders |= (unsigned)(command->machines[id] != 0) << id;
+    }
     server_set_command(server, command);
     server_hold(server, true);
     server_start(server);
@@ -399,11 +405,12 @@ void expect_waiting(struct cluster *cluster, const char *machines)
 
 void expect_ended(struct cluster *cluster, unsigned machine, int code)
 {
-    const struct server *server = cluster->servers[machine - 1];
+    struct server *server = cluster->servers[machine - 1];
     for (unsigned waited = 0; waited < SETTLE_MS && server->life != 0; waited += LOOK_MS)
         cluster_pass(cluster, LOOK_MS);
     if (server->life != 0 || server->failure != code)
         violated(cluster, "Script", "machine %u has not ended with %s", machine, error_name(code));
+    server_expect_failure(server, code);
 }
 
 /* --- the rule --- */

@@ -1,5 +1,6 @@
 /* scripts.h - makes a test of cmocka from a script, which plays one case on the product's replicas. The seeds choose
- * only delays. `PROGRAM NAME` runs one test, and `PROGRAM NAME trace` traces that test. */
+ * only delays. All checks are on, unless the script sets cluster->may_fork. `PROGRAM NAME` runs one test, and `PROGRAM
+ * NAME trace` traces that test. */
 #ifndef PACT_SIM_SCRIPTS_H
 #define PACT_SIM_SCRIPTS_H
 

@@ -45,6 +45,28 @@ static void restart_later(struct server *server)
               pick_between(server->cluster, 50, 1500) * MS);
 }
 
+void server_expect_failure(struct server *server, int code)
+{
+    if (server->unexpected_failure == code)
+        server->unexpected_failure = ERR_OK;
+}
+
+void server_check_failures(struct server *server)
+{
+    if (server->unexpected_failure != ERR_OK)
+        violated(server->cluster, "Fatal", "replica %u ends itself: %s", server->id,
+                 error_name(server->unexpected_failure));
+}
+
+/* A script expects a failure only after it has happened. */
+static void note_failure(struct server *server, int code)
+{
+    if (server->unexpected_failure == ERR_OK)
+        server->unexpected_failure = code;
+    if (!server->cluster->options.script)
+        server_check_failures(server);
+}
+
 /* A replica may end itself because of its disk, and for no other reason. */
 static void settle(struct server *server)
 {
@@ -56,9 +78,8 @@ static void settle(struct server *server)
     if (!server->dead && failure == ERR_OK)
         return;
     server->failure = failure;
-    if (!server->dead && !server->cluster->options.script && failure != ERR_IO && failure != ERR_NO_SPACE &&
-        !server->flipped)
-        violated(server->cluster, "Fatal", "replica %u ends itself: %s", server->id, error_name(failure));
+    if (!server->dead && failure != ERR_IO && failure != ERR_NO_SPACE && !server->flipped)
+        note_failure(server, failure);
     server_crash(server, simdisk_is_off(server->disk) ? POWER_LOST : PROCESS_KILLED);
     restart_later(server);
 }
@@ -226,7 +247,10 @@ void server_start(struct server *server)
     if (server->cluster->options.members)
         members_choose_list(server);
     int code = open_replica(server);
-    if ((code == ERR_CORRUPT || code == ERR_BAD_FORMAT) && !server->cluster->options.script) {
+    const bool is_unreadable = code == ERR_CORRUPT || code == ERR_BAD_FORMAT;
+    if (is_unreadable && server->cluster->options.script) {
+        note_failure(server, code);
+    } else if (is_unreadable) {
         if (!server->flipped)
             violated(server->cluster, "Disk", "replica %u finds a disk corrupt that was not damaged", server->id);
         server_wipe(server);

@@ -33,6 +33,10 @@ bool server_waits_for_disk(const struct server *server); /* for longer than a he
 
 void server_set_command(struct server *server, const struct server_command *command); /* for its next starts */
 void server_start(struct server *server);
+/* A script says that the replica was to end, or to refuse its start, with this error. server_check_failures reports any
+ * other such failure at the end of the run. */
+void server_expect_failure(struct server *server, int code);
+void server_check_failures(struct server *server);
 void server_hold(struct server *server, bool held); /* does not come back by itself */
 void server_crash(struct server *server, enum power power);
 void server_stall(struct server *server, uint64_t for_us); /* SIGSTOP, a slow disk call */

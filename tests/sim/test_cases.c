@@ -214,7 +214,7 @@ static void a_session_outlasts_the_trials_of_servers(void **unused)
 static void send_file_to_new_worker(struct cluster *cluster, bool is_open)
 {
     struct mount *mount = mount_add_idle(cluster, SERVER_HOST ":101");
-    struct view_check *view = mount->view = view_check_new(mount);
+    struct view_check *view = mount->view;
     struct result result;
     mount->content_at_open = true;
     for (uint64_t zxid = 1; zxid <= 10; zxid++)

@@ -18,15 +18,11 @@
 #include "proto/os/config.h"
 #include "tests/sim/check.h"
 #include "tests/sim/operator.h"
-#include "tests/sim/wrap.h"
 #include "tests/support/seed.h"
-
-WRAP(check_commits);
 
 enum {
     MEMBERS = 3,
-    NEWCOMER = 4, /* a further host, and its machine */
-    ENTRIES_MAX = 1024,
+    NEWCOMER = 4,    /* a further host, and its machine */
     PAUSE_MS = 3000, /* longer than a replica waits for answers before it acts on an option */
     ATTEMPTS = 8,
 };
@@ -50,29 +46,9 @@ static struct play {
     unsigned victim, cut_at; /* the host that is cut off, and the step at which that begins */
     unsigned step;
     char cut[2]; /* the machine that is cut off now, or "" */
-    struct {
-        uint64_t after, zxid, hash;
-    } entries[ENTRIES_MAX];
-    size_t entry_count;
 } play;
 
 static uint64_t traced_run;
-
-/* Two leaders that commit would put different entries after the same one. */
-void __wrap_check_commits(struct cluster *cluster, uint32_t id, uint64_t after, struct item *item)
-{
-    size_t i = 0;
-    while (i < play.entry_count && play.entries[i].after != after)
-        i++;
-    assert_true(i < ENTRIES_MAX);
-    if (i == play.entry_count) {
-        play.entries[i].after = after;
-        play.entries[i].zxid = item->zxid;
-        play.entries[play.entry_count++].hash = item->hash;
-    } else if (play.entries[i].zxid != item->zxid || play.entries[i].hash != item->hash) {
-        violated(cluster, "PrefixConsistency", "replica %u commits an entry of a second leader", id);
-    }
-}
 
 /* --- the cut --- */
 
@@ -348,7 +324,7 @@ static void run_once(unsigned run)
     if (outcome.failed)
         fail_msg("run %u (about host %u; host %u is cut off at step %u), at %d ms: %s", run, play.subject, play.victim,
                  play.cut_at, (int)(outcome.at_us / MS), outcome.text);
-    assert_true(play.entry_count > 0);
+    assert_true(outcome.counts.entries > 0);
 }
 
 static void run_procedure(void **state)

@@ -89,6 +89,7 @@ static void founder_that_was_cut_off_ends_when_its_ensemble_calls(struct cluster
     grow_one_to_three(cluster);
     operator_wipe(cluster, "1");
     operator_cut(cluster, "1", true);
+    cluster->may_fork = true;
     operator_start(cluster, "1", "1", PLAIN);
     cluster_pass(cluster, SETTLE_MS);
     operator_cut(cluster, "1", false);
@@ -328,6 +329,7 @@ static void only_voter_may_take_other_ids(struct cluster *cluster)
     }
     for (unsigned machine = 2; machine <= 4; machine++)
         operator_copy(cluster, 1, machine);
+    cluster->may_fork = true; /* The voters change without an entry. */
     operator_start(cluster, "2 3 4", "2 3 4", ADOPT);
     expect_ensemble(cluster, "2 3 4", "kept");
 }
@@ -346,6 +348,7 @@ static void copies_are_adopted_once(struct cluster *cluster)
     any_three(cluster);
     operator_stop(cluster, "3");
     const uint64_t lost = operator_write(cluster, "lost");
+    cluster->may_fork = true;
     operator_copy(cluster, 3, 1);
     operator_copy(cluster, 3, 2);
     operator_start(cluster, "1", "1 2 3", PLAIN);

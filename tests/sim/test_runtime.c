@@ -454,6 +454,7 @@ static void repeat_the_end_of_a_session(struct cluster *cluster)
     struct mount *sender = start_mount(cluster, 1), *other = start_mount(cluster, 1);
     const uint64_t session = info_of(other).session;
     expect_success(sender, &noop, "the first number is used");
+    cluster->may_repeat_numbers = true;
     log_with_used_number(sender, session);
     expect_session(cluster, session);
     if (!cluster->outcome->failed)

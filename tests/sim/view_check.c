@@ -187,7 +187,7 @@ void view_moved(struct view_check *view, bool replaced)
 {
     const uint64_t from = state_zxid(view->mirror), position = view->mount->position;
     const struct item *item;
-    if (view->cluster->outcome->failed)
+    if (view->cluster->outcome->failed || view->cluster->may_fork)
         return;
     for (; (item = check_entry(view->cluster, view->next)) != NULL && item->zxid <= position; view->next++)
         apply(view, item);

@@ -149,6 +149,8 @@ static bool is_carried_along(const struct view_check *view, const struct change 
 
 void told_changes(struct view_check *view, const struct changes *changes)
 {
+    if (view->cluster->may_fork)
+        return;
     for (const struct change *told = changes->list; told < changes->list + changes->count; told++) {
         size_t at = view->due_from;
         if (!change_is_of_tree(told))

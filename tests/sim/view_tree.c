@@ -15,7 +15,8 @@ static void differs(struct view_check *view, const char *checker, const struct n
 /* The last step of a link can stand at the entry that changed the key's rights. The mount then attaches again. */
 static bool is_comparable(const struct view_check *view)
 {
-    return !view->cluster->outcome->failed && (!view->limited || view->granted_zxid != view->mount->position);
+    return !view->cluster->outcome->failed && !view->cluster->may_fork &&
+           (!view->limited || view->granted_zxid != view->mount->position);
 }
 
 /* --- one name --- */
