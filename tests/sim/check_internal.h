@@ -45,6 +45,12 @@ struct lease {
     uint32_t epoch;
 };
 
+/* When a leader was last asked to renew a session. The nonce names that session before it has an id. */
+struct renewal {
+    uint8_t nonce[SESSION_NONCE_BYTES];
+    uint64_t asked_us;
+};
+
 struct check {
     struct state *state;
     struct changes changes; /* of the entry in hand */
@@ -63,6 +69,8 @@ struct check {
     struct op *ops[BUCKETS];                             /* by hash */
     uint64_t last_session[SESSIONS], last_uid[SESSIONS]; /* of each session, the newest that was done */
     struct lease leases[SESSIONS];                       /* by hash */
+    struct renewal *renewals;
+    size_t renewal_count, renewal_room;
     struct op **all;
     size_t op_count, op_room;
     uint64_t *results; /* the zxids of the OP_RESULT entries, in ascending order */

@@ -45,6 +45,7 @@ void check_free(struct check *check)
     free(check->order);
     free(check->terms);
     free(check->proposals);
+    free(check->renewals);
     free(check->all);
     free(check->results);
     free(check);

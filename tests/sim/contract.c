@@ -12,17 +12,10 @@
 WRAP(peers_send);
 WRAP(session_table_load);
 
-/* A planted bug must show that a check of check.h finds its harm, so these checks must not end the run before. */
-#ifdef PACT_PLANT
-enum { IS_ENFORCED = false };
-#else
-enum { IS_ENFORCED = true };
-#endif
-
 void require(const struct server *server, bool condition, const char *invariant, const char *format, ...)
 {
     char text[sizeof server->cluster->outcome->text];
-    if (condition || server->dead || !IS_ENFORCED)
+    if (condition || server->dead || !CONTRACT_IS_ENFORCED)
         return;
     va_list args;
     va_start(args, format);

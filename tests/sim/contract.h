@@ -17,6 +17,8 @@
  *   Covers    The answer to a sync or an attach covers all that any replica had applied before the question.
  * contract_leases.c:
  *   Lease     No leader renews a session whose end it has logged, or could end a session before its lease.
+ *   Trust     A mount counts on its session for at most 7/8 of the timeout after a leader was last asked to renew it.
+ *             Only a heartbeat asks for that, and the first proposal of the session.
  *
  * The checks use no chance, so they do not change a run. */
 #ifndef PACT_SIM_CONTRACT_H
@@ -25,7 +27,15 @@
 #include "replica/runtime/loop/runtime.h"
 #include "tests/sim/item.h"
 
+struct mount;
 struct server;
+
+/* A planted bug must show that a check of check.h finds its harm, so these checks must not end the run before. */
+#ifdef PACT_PLANT
+enum { CONTRACT_IS_ENFORCED = false };
+#else
+enum { CONTRACT_IS_ENFORCED = true };
+#endif
 
 /* What a replica has relied on. It outlasts the process, but not the disk. */
 struct promises {
@@ -66,6 +76,7 @@ void contract_step(struct server *server, const struct zab_event *event, struct 
                    __typeof__(zab_step) *step);
 void contract_appended(struct server *server, const struct item *item); /* The item is the last of server->log. */
 void contract_applied(struct server *server, const struct entry *entry);
+void leases_check_trust(struct mount *mount); /* after the client has run, in the mount's process */
 
 /* --- for the parts --- */
 

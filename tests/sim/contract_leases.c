@@ -1,17 +1,71 @@
-/* Checks Lease of contract.h. */
+/* Checks Lease and Trust of contract.h. */
 #include <inttypes.h>
+#include <string.h>
 
+#include "fs/client/client_internal.h"
 #include "proto/base/number.h"
 #include "replica/state/access/access.h"
 #include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply.h"
 #include "replica/state/principal.h"
 #include "tests/sim/check_internal.h"
+#include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"
 
 /* A mount gives up at 7/8 of its timeout, which leaves room for the drift of the clocks. The leader's clock may be fast
  * by 2 %. A ZooKeeper client may use all of its timeout. */
 enum { MOUNT_LEASE_PERCENT = 97, PERCENT = 100 };
+
+/* A mount's clock may be slow by 0.5 %, and counts whole milliseconds. */
+enum { MOUNT_TRUST_PERCENT = 88, ROUNDING_US = 2 * MS };
+
+/* --- the mount's half --- */
+
+static struct renewal *find_renewal(const struct check *check, const uint8_t *nonce)
+{
+    for (size_t i = check->renewal_count; i-- > 0;)
+        if (memcmp(check->renewals[i].nonce, nonce, SESSION_NONCE_BYTES) == 0)
+            return &check->renewals[i];
+    return NULL;
+}
+
+static void note_creation(struct cluster *cluster, const uint8_t *nonce)
+{
+    struct check *check = cluster->check;
+    if (find_renewal(check, nonce))
+        return;
+    check->renewals = grown(check->renewals, check->renewal_count, &check->renewal_room, sizeof *check->renewals);
+    struct renewal *renewal = &check->renewals[check->renewal_count++];
+    memcpy(renewal->nonce, nonce, SESSION_NONCE_BYTES);
+    renewal->asked_us = cluster->now_us;
+}
+
+static void note_renewal(const struct check *check, const uint8_t *nonce, uint64_t asked_us)
+{
+    struct renewal *renewal = find_renewal(check, nonce);
+    if (renewal)
+        renewal->asked_us = number_max(renewal->asked_us, asked_us);
+}
+
+void leases_check_trust(struct mount *mount)
+{
+    struct cluster *cluster = mount->cluster;
+    struct client_identity identity;
+    struct client_info info;
+    learner_info(mount->client->learner, clock_boot_ms(), &info);
+    if (info.remaining_ms <= 0 || !CONTRACT_IS_ENFORCED)
+        return;
+    learner_identity(mount->client->learner, &identity);
+    const struct renewal *renewal = find_renewal(cluster->check, identity.nonce);
+    const uint64_t for_us = (uint64_t)info.session_timeout_ms * MS * MOUNT_TRUST_PERCENT / PERCENT + ROUNDING_US;
+    const uint64_t allowed_us = renewal ? renewal->asked_us + for_us : 0;
+    const uint64_t until_us = cluster->now_us + (uint64_t)info.remaining_ms * MS;
+    if (until_us > allowed_us)
+        violated(cluster, "Trust", "mount %u counts on session %" PRIu64 " for %" PRIu64 " us longer than its lease",
+                 mount->index, info.session, until_us - allowed_us);
+}
+
+/* --- the leader's half --- */
 
 static struct lease *lease_of(const struct server *server, uint64_t session)
 {
@@ -44,6 +98,8 @@ void leases_grant(struct server *server, uint64_t session, uint64_t asked_us)
     for (size_t i = items_after(log, state_zxid(replica->state)); i < log->count; i++)
         require(server, log->list[i]->expired_session != session, "Lease",
                 "renews session %" PRIu64 ", which expires at %" PRIx64, session, log->list[i]->zxid);
+    if (lives)
+        note_renewal(server->cluster->check, info.nonce, asked_us);
     if (!lives || server->cluster->may_fork) /* The sessions of two histories may share ids. */
         return;
     const uint64_t for_us = (uint64_t)info.timeout_ms * MS * (info.client ? PERCENT : MOUNT_LEASE_PERCENT) / PERCENT;
@@ -105,6 +161,8 @@ void leases_check_proposal(struct server *server, const struct item *item)
     struct entry entry;
     const uint64_t session = item->expired_session;
     item_decode(server->cluster, item, &entry);
+    if (entry.request.kind == OP_CREATE_SESSION)
+        note_creation(server->cluster, entry.request.create_session.nonce);
     if (entry.request.kind == OP_TAKE_SESSION && !is_deposed(server))
         leases_grant(server, entry.request.take_session.session, server->cluster->now_us);
     if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing &&

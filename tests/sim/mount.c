@@ -11,6 +11,7 @@
 #include "proto/base/memory.h"
 #include "replica/state/apply/changes.h"
 #include "replica/view/view_read.h"
+#include "tests/sim/contract.h"
 #include "tests/sim/files/files.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
@@ -259,6 +260,7 @@ static void run(struct process *process)
     struct mount *mount = (struct mount *)process;
     uint32_t wait_ms;
     if (client_turn(mount->client, &wait_ms)) {
+        leases_check_trust(mount);
         process_wake(process, wait_ms ? (uint64_t)wait_ms * MS : 20);
         return;
     }

@@ -58,9 +58,10 @@ struct sim {
     size_t proposed, committed;     /* counts */
     struct result results[SIM_LOG]; /* of the committed entries */
     uint32_t epoch;
-    uint64_t session; /* the newest, 0: none */
-    uint64_t number;  /* its newest proposal */
-    uint64_t heard_ms;
+    uint64_t session;    /* the newest, 0: none */
+    uint64_t number;     /* its newest proposal */
+    uint64_t renewed_ms; /* by its creation or a heartbeat; an attach may never reach the leader */
+    uint64_t led_ms;     /* since when this leader leads */
     bool closing, quiet; /* quiet: no leader, nothing is acknowledged or committed */
 
     /* The link, and the replica's end of it. */

@@ -23,6 +23,7 @@ void sim_hang_up(struct sim *sim); /* what is on the link is lost */
 /* learner_sim_replica.c */
 void sim_replica_receive(struct sim *sim, const struct message *message);
 void sim_pump(struct sim *sim); /* sends the steps of what is committed */
+void sim_check_trust(const struct sim *sim);
 void sim_expire_session(struct sim *sim);
 void sim_free_request(struct entry *entry);
 

@@ -63,6 +63,7 @@ void sim_carry_out(struct sim *sim)
         }
     }
     sim->output.count = 0;
+    sim_check_trust(sim);
 }
 
 static void load_view(struct sim *sim, struct bytes snapshot)
