@@ -16,6 +16,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/slow.h"
+#include "tests/sim/tables.h"
 #include "tests/sim/tcp.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/zk.h"
@@ -279,6 +280,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     static const unsigned sizes[] = {3, 5, 7, 3, 5};
     *outcome = (struct outcome){0};
     *cluster = (struct cluster){.options = *options, .random = mix(options->seed + 1), .outcome = outcome};
+    tables_choose(options->tiny_tables, options->seed);
     cluster->server_count = options->servers ? options->servers : sizes[pick(cluster, 5)];
     cluster->mount_count = (unsigned)pick_between(cluster, 3, MOUNTS_MAX);
     if (options->script)

@@ -18,6 +18,7 @@
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
  *               faults_combined.c: the faults that only the combined scene has
  *               faults_ambush.c: faults that wait for a replica's critical moments
+ *   tables.c    tiny sizes for the product's fixed tables
  *   slow.c      disks and links that stay slow; carrier.c: the real links of those runs
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
  *   contract*.c the invariants of each replica's runtime (contract.h)
@@ -84,6 +85,7 @@ struct cluster_options {
     bool large_files;       /* one directory has many megabytes, whatever the seed says */
     bool drafts;            /* requests are sent in parts, whatever the seed says */
     bool small_disks;       /* the replicas keep all history, on disks that it soon fills */
+    bool tiny_tables;       /* the fixed tables of tables.h have one to three places */
     bool files;             /* programs use open files on the mounts that may write to the root */
     bool regions;           /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
     bool combined;          /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */

@@ -26,6 +26,7 @@ static const char usage[] =
     "  --large         one directory has many megabytes\n"
     "  --small-disks   history soon fills the disks, and some are too small for the tree; a third of all seeds have "
     "this\n"
+    "  --tiny-tables   the product's fixed tables have one to three places; a third of all seeds have this\n"
     "  --regions       the replicas are 160 ms apart, and lose 1 % of their packets\n"
     "  --slow          disks or links become slow and stay so, in place of all other faults\n"
     "  --scene N       as --slow, with this enum slow_scene of cluster.h\n"
@@ -101,6 +102,8 @@ static bool run_one(const struct run *run, uint64_t seed, struct cluster_counts 
                                            : (enum slow_scene)(SLOW_DISKS + seed / 3 % 4);
     options.liveness = run->liveness || (!run->single && !run->slow && seed % 5 == 0);
     options.small_disks |= mix(seed) % 3 == 0 && !options.large_files && !options.calm;
+    /* The time limits of slow and distant links need the real windows. */
+    options.tiny_tables |= mix(seed + 3) % 3 == 0 && !options.slow && !options.regions;
     if (options.duration_ms == 0)
         options.duration_ms = options.ambushes ? AMBUSH_RUN_MS : options.liveness ? LIVENESS_RUN_MS : RUN_MS;
     cluster_run(&options, &outcome);
@@ -195,6 +198,9 @@ static bool parse_option(struct run *run, int option)
     case 'L':
         run->options.large_files = true;
         return true;
+    case 'y':
+        run->options.tiny_tables = true;
+        return true;
     case 'D':
         run->options.small_disks = true;
         return true;
@@ -234,29 +240,18 @@ static bool parse_option(struct run *run, int option)
 int main(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'S'},
-        {"fresh", required_argument, NULL, 'f'},
-        {"replicas", required_argument, NULL, 'r'},
-        {"liveness", no_argument, NULL, 'l'},
-        {"calm", no_argument, NULL, 'c'},
-        {"duration", required_argument, NULL, 'd'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"members", no_argument, NULL, 'm'},
-        {"grants", no_argument, NULL, 'g'},
-        {"faults", required_argument, NULL, 'F'},
-        {"session", required_argument, NULL, 'T'},
-        {"large", no_argument, NULL, 'L'},
-        {"regions", no_argument, NULL, 'R'},
-        {"slow", no_argument, NULL, 'w'},
-        {"no-files", no_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},
-        {"small-disks", no_argument, NULL, 'D'},
-        {"count", required_argument, NULL, 'C'},
-        {"scene", required_argument, NULL, 'W'},
-        {"combined", no_argument, NULL, 'A'},
-        {"ambushes", no_argument, NULL, 'B'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'S'},
+        {"fresh", required_argument, NULL, 'f'},    {"replicas", required_argument, NULL, 'r'},
+        {"liveness", no_argument, NULL, 'l'},       {"calm", no_argument, NULL, 'c'},
+        {"duration", required_argument, NULL, 'd'}, {"jobs", required_argument, NULL, 'j'},
+        {"members", no_argument, NULL, 'm'},        {"grants", no_argument, NULL, 'g'},
+        {"faults", required_argument, NULL, 'F'},   {"session", required_argument, NULL, 'T'},
+        {"large", no_argument, NULL, 'L'},          {"regions", no_argument, NULL, 'R'},
+        {"slow", no_argument, NULL, 'w'},           {"no-files", no_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},          {"small-disks", no_argument, NULL, 'D'},
+        {"tiny-tables", no_argument, NULL, 'y'},    {"count", required_argument, NULL, 'C'},
+        {"scene", required_argument, NULL, 'W'},    {"combined", no_argument, NULL, 'A'},
+        {"ambushes", no_argument, NULL, 'B'},       {NULL, 0, NULL, 0},
     };
     struct run run = {.options.files = true, .jobs = 1};
     int option;

@@ -7,6 +7,7 @@
 
 #include "proto/base/memory.h"
 #include "replica/state/apply/changes.h"
+#include "tests/sim/tables.h"
 
 static const char *kind_name(enum change_kind kind)
 {
@@ -79,12 +80,22 @@ void told_applied(struct view_check *view)
     }
 }
 
+static size_t count_due_after(const struct view_check *view, uint64_t zxid)
+{
+    size_t count = 0;
+    for (const struct due_change *due = view->due; due < view->due + view->due_count; due++)
+        count += due->zxid > zxid;
+    return count;
+}
+
 /* No change is owed if the mount had no tree, or if its rights have changed. None is owed either if the replica has
- * loaded a state later than the mount's, because its history of changes may begin there. The history records only the
- * name by which a znode was changed, so a key that may not see that name can miss the change. */
+ * loaded a state later than the mount's, because its history of changes may begin there, or if that history is too
+ * short. The history records only the name by which a znode was changed, so a key that may not see that name can miss
+ * the change. */
 void told_replaced(struct view_check *view, uint64_t from)
 {
     const bool has_history = from != 0 && from >= view->attached_loaded &&
+                             count_due_after(view, from) <= table_size(TABLE_MISSED_CHANGES, LIMIT_MISSED_CHANGES) &&
                              (view->mount->key_name == KEY_OF_MOUNT || from > view->granted_zxid);
     for (struct due_change *due = view->due; due < view->due + view->due_count; due++) {
         due->owed &= has_history && !(due->indirect && view->limited);
