@@ -2,14 +2,13 @@
 
 #include "tests/sim/cluster.h"
 
-enum { TINY_MAX = 3 };
-
 static unsigned sizes[TABLES]; /* 0: the real size */
 
 void tables_choose(bool are_tiny, uint64_t seed)
 {
+    static const unsigned tiny[] = {1, 1, 2, 3}; /* Some tables seldom get a second item. */
     for (unsigned table = 0; table < TABLES; table++)
-        sizes[table] = are_tiny ? 1 + (unsigned)(mix(mix(seed) + table) % TINY_MAX) : 0;
+        sizes[table] = are_tiny ? tiny[mix(mix(seed) + table) % (sizeof tiny / sizeof *tiny)] : 0;
 }
 
 unsigned table_size(enum fixed_table table, unsigned real_size)

@@ -15,8 +15,6 @@ enum fixed_table {
     TABLE_IN_FLIGHT,       /* unanswered requests of a session; the kept results and the handover follow this size */
     TABLE_MISSED_CHANGES,  /* changes that are kept for mounts that reconnect */
     TABLE_MESSAGE_ENTRIES, /* entries in one message */
-    TABLE_CURSORS,         /* snapshots that are sent at once */
-    TABLE_NEXT_CONTENTS,   /* files whose content comes with their next change */
     TABLE_PINNED_FETCHES,  /* fetches that outlive their file */
     TABLES
 };
