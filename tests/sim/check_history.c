@@ -150,6 +150,14 @@ static void check_expires(struct cluster *cluster, uint64_t session)
     }
 }
 
+/* While a founder is absent, the state version stays low. The leader then logs a check that fails in place of each
+ * request that this version lacks. */
+static bool is_refused_by_version(const struct cluster *cluster, const struct entry *entry, const struct result *result)
+{
+    return entry->request.kind == OP_CHECK && result->code == ERR_INVALID &&
+           state_version(cluster->check->state) < STATE_VERSION;
+}
+
 static bool is_of_client(const struct cluster *cluster, const struct entry *entry)
 {
     struct session_info info;
@@ -180,7 +188,7 @@ void history_applied(struct cluster *cluster, const struct entry *entry, const s
         return;
     if (entry->request.beside_draft)
         drafts_overtaken(cluster, entry);
-    if (entry->request.kind == OP_RESULT) {
+    if (entry->request.kind == OP_RESULT || is_refused_by_version(cluster, entry, result)) {
         note_logged_result(cluster->check, entry->zxid);
         return;
     }

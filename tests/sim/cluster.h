@@ -85,7 +85,7 @@ struct cluster_options {
     bool large_files;       /* one directory has many megabytes, whatever the seed says */
     bool drafts;            /* requests are sent in parts, whatever the seed says */
     bool small_disks;       /* the replicas keep all history, on disks that it soon fills */
-    bool tiny_tables;       /* the fixed tables of tables.h have one to three places, and replica 1 lags */
+    bool tiny_tables;       /* the fixed tables of tables.h have only a few places, and replica 1 lags */
     bool files;             /* programs use open files on the mounts that may write to the root */
     bool regions;           /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
     bool combined;          /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */

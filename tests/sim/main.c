@@ -26,7 +26,7 @@ static const char usage[] =
     "  --large         one directory has many megabytes\n"
     "  --small-disks   history soon fills the disks, and some are too small for the tree; a third of all seeds have "
     "this\n"
-    "  --tiny-tables   the product's fixed tables have one to three places; a third of all seeds have this\n"
+    "  --tiny-tables   the product's fixed tables have only a few places; a third of all seeds have this\n"
     "  --regions       the replicas are 160 ms apart, and lose 1 % of their packets\n"
     "  --slow          disks or links become slow and stay so, in place of all other faults\n"
     "  --scene N       as --slow, with this enum slow_scene of cluster.h\n"

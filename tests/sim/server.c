@@ -113,7 +113,7 @@ struct server *server_new(struct cluster *cluster, unsigned index)
     server->sync_us = pick_between(cluster, 50, 2000);
     /* Some tables fill only on a replica that lags. With a still slower disk, it would not wait for its syncs. */
     if (cluster->options.tiny_tables && index == 0)
-        server->sync_us = pick_between(cluster, SLOWER_MS / 2, SLOWER_MS * 9 / 10) * MS;
+        server->lag_us = pick_between(cluster, SLOWER_MS / 2, SLOWER_MS * 9 / 10) * MS;
     server->snapshot_every = cluster->large_files ? pick_between(cluster, 300, 600) : pick_between(cluster, 10, 200);
     if (cluster->options.snapshot_every)
         server->snapshot_every = cluster->options.snapshot_every;
@@ -293,6 +293,11 @@ void server_hold(struct server *server, bool held)
 }
 
 /* --- the disk's faults --- */
+
+uint64_t server_sync_us(const struct server *server)
+{
+    return server->sync_us + (server->cluster->healed ? 0 : server->lag_us);
+}
 
 void server_slow_disk(struct server *server, uint64_t sync_us)
 {
