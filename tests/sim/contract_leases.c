@@ -49,12 +49,12 @@ static void note_renewal(const struct check *check, const uint8_t *nonce, uint64
 
 void leases_check_trust(struct mount *mount)
 {
-    struct cluster *cluster = mount->cluster;
     struct client_identity identity;
     struct client_info info;
     learner_info(mount->client->learner, clock_boot_ms(), &info);
     if (info.remaining_ms <= 0 || !CONTRACT_IS_ENFORCED)
         return;
+    struct cluster *cluster = mount->cluster;
     learner_identity(mount->client->learner, &identity);
     const struct renewal *renewal = find_renewal(cluster->check, identity.nonce);
     const uint64_t for_us = (uint64_t)info.session_timeout_ms * MS * MOUNT_TRUST_PERCENT / PERCENT + ROUNDING_US;
