@@ -1,15 +1,71 @@
-/* Checks Lease of contract.h. A script may found several ensembles whose sessions share ids, so scripts have no leases.
- */
+/* Checks Lease and Trust of contract.h. */
 #include <inttypes.h>
+#include <string.h>
 
+#include "fs/client/client_internal.h"
 #include "proto/base/number.h"
+#include "replica/state/access/access.h"
+#include "replica/state/access/credentials.h"
 #include "replica/state/apply/apply.h"
+#include "replica/state/principal.h"
 #include "tests/sim/check_internal.h"
+#include "tests/sim/mount.h"
 #include "tests/sim/server_internal.h"
 
 /* A mount gives up at 7/8 of its timeout, which leaves room for the drift of the clocks. The leader's clock may be fast
  * by 2 %. A ZooKeeper client may use all of its timeout. */
 enum { MOUNT_LEASE_PERCENT = 97, PERCENT = 100 };
+
+/* A mount's clock may be slow by 0.5 %, and counts whole milliseconds. */
+enum { MOUNT_TRUST_PERCENT = 88, ROUNDING_US = 2 * MS };
+
+/* --- the mount's half --- */
+
+static struct renewal *find_renewal(const struct check *check, const uint8_t *nonce)
+{
+    for (size_t i = check->renewal_count; i-- > 0;)
+        if (memcmp(check->renewals[i].nonce, nonce, SESSION_NONCE_BYTES) == 0)
+            return &check->renewals[i];
+    return NULL;
+}
+
+static void note_creation(struct cluster *cluster, const uint8_t *nonce)
+{
+    struct check *check = cluster->check;
+    if (find_renewal(check, nonce))
+        return;
+    check->renewals = grown(check->renewals, check->renewal_count, &check->renewal_room, sizeof *check->renewals);
+    struct renewal *renewal = &check->renewals[check->renewal_count++];
+    memcpy(renewal->nonce, nonce, SESSION_NONCE_BYTES);
+    renewal->asked_us = cluster->now_us;
+}
+
+static void note_renewal(const struct check *check, const uint8_t *nonce, uint64_t asked_us)
+{
+    struct renewal *renewal = find_renewal(check, nonce);
+    if (renewal)
+        renewal->asked_us = number_max(renewal->asked_us, asked_us);
+}
+
+void leases_check_trust(struct mount *mount)
+{
+    struct client_identity identity;
+    struct client_info info;
+    learner_info(mount->client->learner, clock_boot_ms(), &info);
+    if (info.remaining_ms <= 0 || !CONTRACT_IS_ENFORCED)
+        return;
+    struct cluster *cluster = mount->cluster;
+    learner_identity(mount->client->learner, &identity);
+    const struct renewal *renewal = find_renewal(cluster->check, identity.nonce);
+    const uint64_t for_us = (uint64_t)info.session_timeout_ms * MS * MOUNT_TRUST_PERCENT / PERCENT + ROUNDING_US;
+    const uint64_t allowed_us = renewal ? renewal->asked_us + for_us : 0;
+    const uint64_t until_us = cluster->now_us + (uint64_t)info.remaining_ms * MS;
+    if (until_us > allowed_us)
+        violated(cluster, "Trust", "mount %u counts on session %" PRIu64 " for %" PRIu64 " us longer than its lease",
+                 mount->index, info.session, until_us - allowed_us);
+}
+
+/* --- the leader's half --- */
 
 static struct lease *lease_of(const struct server *server, uint64_t session)
 {
@@ -42,7 +98,9 @@ void leases_grant(struct server *server, uint64_t session, uint64_t asked_us)
     for (size_t i = items_after(log, state_zxid(replica->state)); i < log->count; i++)
         require(server, log->list[i]->expired_session != session, "Lease",
                 "renews session %" PRIu64 ", which expires at %" PRIx64, session, log->list[i]->zxid);
-    if (!lives || server->cluster->options.script)
+    if (lives)
+        note_renewal(server->cluster->check, info.nonce, asked_us);
+    if (!lives || server->cluster->may_fork) /* The sessions of two histories may share ids. */
         return;
     const uint64_t for_us = (uint64_t)info.timeout_ms * MS * (info.client ? PERCENT : MOUNT_LEASE_PERCENT) / PERCENT;
     if (asked_us + for_us > owed_until_us(server, session) &&
@@ -88,6 +146,13 @@ static bool is_deposed(const struct server *server)
     return false;
 }
 
+/* The session of a revoked key ends at once. */
+static bool is_revoked(const struct state *state, const struct session_info *info)
+{
+    return state_host_is_revoked(state, info) ||
+           (info->principal != PRINCIPAL_MOUNT && !principal_has_access(state, info->principal));
+}
+
 /* A client that takes its session over trusts that session from its request on. A session whose close is applied gets
  * a second close when its znodes are deleted. */
 void leases_check_proposal(struct server *server, const struct item *item)
@@ -96,9 +161,12 @@ void leases_check_proposal(struct server *server, const struct item *item)
     struct entry entry;
     const uint64_t session = item->expired_session;
     item_decode(server->cluster, item, &entry);
+    if (entry.request.kind == OP_CREATE_SESSION)
+        note_creation(server->cluster, entry.request.create_session.nonce);
     if (entry.request.kind == OP_TAKE_SESSION && !is_deposed(server))
         leases_grant(server, entry.request.take_session.session, server->cluster->now_us);
-    if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing)
+    if (session != 0 && state_session(server->replica->state, session, &info) && !info.closing &&
+        !is_revoked(server->replica->state, &info))
         require(server, process_now_us(server) >= owed_until_us(server, session), "Lease",
                 "ends session %" PRIu64 " before its lease", session);
 }

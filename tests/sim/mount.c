@@ -11,6 +11,7 @@
 #include "proto/base/memory.h"
 #include "replica/state/apply/changes.h"
 #include "replica/view/view_read.h"
+#include "tests/sim/contract.h"
 #include "tests/sim/files/files.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
@@ -148,6 +149,16 @@ static void on_state(void *arg, enum client_state state, uint64_t session)
     mount->cluster->outcome->counts.sessions += state == CLIENT_CONNECTED;
 }
 
+static struct client_events view_events(struct mount *mount)
+{
+    return (struct client_events){.arg = mount,
+                                  .changed = on_changed,
+                                  .replaced = on_replaced,
+                                  .changes = on_changes,
+                                  .resync = on_resync,
+                                  .idle = on_idle};
+}
+
 /* --- life --- */
 
 static const char *const *choose_keep(const struct mount *mount)
@@ -189,13 +200,8 @@ static void start_client(struct mount *mount)
         options.session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS;
         options.op_timeout_ms = DEFAULT_OP_TIMEOUT_MS;
     }
-    options.events = (struct client_events){.arg = mount,
-                                            .changed = on_changed,
-                                            .replaced = on_replaced,
-                                            .changes = on_changes,
-                                            .resync = on_resync,
-                                            .idle = on_idle,
-                                            .state = on_state};
+    options.events = view_events(mount);
+    options.events.state = on_state;
     int code = client_new(&options, &mount->client, text, sizeof text);
     assert(code == ERR_OK);
     mount->dead = mount->leaving = mount->reloaded = false;
@@ -254,6 +260,7 @@ static void run(struct process *process)
     struct mount *mount = (struct mount *)process;
     uint32_t wait_ms;
     if (client_turn(mount->client, &wait_ms)) {
+        leases_check_trust(mount);
         process_wake(process, wait_ms ? (uint64_t)wait_ms * MS : 20);
         return;
     }
@@ -297,12 +304,17 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     return mount;
 }
 
+/* The checks of a view do not know the grants of a script's own keys. */
 static void start_idle_client(struct mount *mount, const char *servers)
 {
+    view_check_free(mount->view);
+    mount->view = mount->key_name == KEY_OF_MOUNT && !mount->asks_only ? view_check_new(mount) : NULL;
+    mount->position = 0;
     const struct client_options options = {.servers = servers,
                                            .view = mount->asks_only ? NULL : "/",
                                            .asks_only = mount->asks_only,
-                                           .keys.name = mount->key_name};
+                                           .keys.name = mount->key_name,
+                                           .events = mount->view ? view_events(mount) : (struct client_events){0}};
     char text[256];
     struct process *before = process_enter(&mount->process);
     const int code = client_new(&options, &mount->client, text, sizeof text);
