@@ -139,7 +139,7 @@ removals_are_denied() { # DIRECTORY
     sleep "0.0$((RANDOM % 10))"
     mend_link
     for name in {1..8}; do fails_with "$1/$name/f" 'Permission denied' || status=1; done
-    return $status
+    return "$status"
 }
 for round in {1..20}; do check "round $round" removals_are_denied "round-$round"; done
 stop_mount "$far"
