@@ -16,6 +16,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/slow.h"
+#include "tests/sim/tables.h"
 #include "tests/sim/tcp.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/zk.h"
@@ -279,6 +280,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
     static const unsigned sizes[] = {3, 5, 7, 3, 5};
     *outcome = (struct outcome){0};
     *cluster = (struct cluster){.options = *options, .random = mix(options->seed + 1), .outcome = outcome};
+    tables_choose(options->tiny_tables, options->seed);
     cluster->server_count = options->servers ? options->servers : sizes[pick(cluster, 5)];
     cluster->mount_count = (unsigned)pick_between(cluster, 3, MOUNTS_MAX);
     if (options->script)
@@ -318,6 +320,7 @@ static void build(struct cluster *cluster, const struct cluster_options *options
         cluster->counter_last = 0;
         cluster->carriers = carriers_new();
     }
+    cluster->founders = cluster->alone_until_us != 0 ? 1u << 1 : (2u << cluster->server_count) - 2;
     cluster->arena = arena_new();
     cluster->network = network_new(cluster);
     if (options->ambushes) /* A second question then often comes before the answer to the first. */
@@ -381,7 +384,9 @@ void cluster_run(const struct cluster_options *options, struct outcome *outcome)
         slow_run(&cluster);
     else
         cluster_pass(&cluster, options->duration_ms);
-    if (!outcome->failed && !options->script)
+    for (unsigned i = 0; i < cluster.server_count; i++)
+        server_check_failures(cluster.servers[i]);
+    if (!outcome->failed)
         check_end(&cluster);
     outcome->hash = cluster.hash;
     outcome->at_us = cluster.now_us;

@@ -18,6 +18,7 @@
  *   faults.c    what goes wrong, and when; liveness.c: that all is well again once a majority is
  *               faults_combined.c: the faults that only the combined scene has
  *               faults_ambush.c: faults that wait for a replica's critical moments
+ *   tables.c    tiny sizes for the product's fixed tables
  *   slow.c      disks and links that stay slow; carrier.c: the real links of those runs
  *   check_*.c   the invariants of the ensemble (check.h); view_*.c: those of a mount's view (view.h)
  *   contract*.c the invariants of each replica's runtime (contract.h)
@@ -84,6 +85,7 @@ struct cluster_options {
     bool large_files;       /* one directory has many megabytes, whatever the seed says */
     bool drafts;            /* requests are sent in parts, whatever the seed says */
     bool small_disks;       /* the replicas keep all history, on disks that it soon fills */
+    bool tiny_tables;       /* the fixed tables of tables.h have only a few places, and replica 1 lags */
     bool files;             /* programs use open files on the mounts that may write to the root */
     bool regions;           /* the replicas are 160 ms apart, lose 1 % of their packets, and have the default timing */
     bool combined;          /* late links, snapshots, stalls, briefly full disks, crashes and changes of members */
@@ -95,8 +97,7 @@ struct cluster_options {
     uint32_t snapshot_every; /* entries; 0: as the seed says */
     uint32_t stall_ms;       /* SLOW_STALLS stalls only the leader, each time for so long; 0: as the seed says */
     uint64_t duration_ms;
-    /* Takes the place of mounts, clients and faults, and starts the replicas itself. It may found several ensembles, so
-     * the checks of the one order are off. NULL: there is none. */
+    /* Takes the place of mounts, clients and faults, and starts the replicas itself. NULL: there is none. */
     void (*script)(struct cluster *cluster);
 };
 
@@ -166,6 +167,11 @@ struct cluster {
     struct event_queue queue;
     unsigned server_count, mount_count;
     bool healed; /* The faults are over. */
+    /* A script has begun a second history, by a recovery, a restore or another founding. The checks that compare with
+     * the one order of entries are off from then on. */
+    bool may_fork;
+    bool may_repeat_numbers; /* A script logs a session's number twice, which no leader would do. */
+    unsigned founders;       /* a bit for the id of each founding member */
     bool large_files, has_drafts;
     uint64_t alone_until_us;  /* Replica 1 founds the ensemble alone, and the others come then; 0: all are founders. */
     bool syncs_in_loop;       /* A fast disk is synced as in an ensemble without ZooKeeper clients. */

@@ -11,13 +11,12 @@
 #include "proto/base/memory.h"
 #include "replica/state/apply/changes.h"
 #include "replica/view/view_read.h"
+#include "tests/sim/contract.h"
 #include "tests/sim/files/files.h"
 #include "tests/sim/network.h"
 #include "tests/sim/server.h"
 #include "tests/sim/tree.h"
 #include "tests/sim/view.h"
-
-enum { WHO = 100 };
 
 uint64_t mount_stalled_until(const struct mount *mount)
 {
@@ -79,27 +78,23 @@ static void see_tree(struct mount *mount, bool replaced)
                  mount->index, mount->position, state_zxid(tree));
     mount->position = state_zxid(tree);
     note(mount->cluster, 'V', mount->position, state_names_here(tree));
-    if (mount->view)
-        view_moved(mount->view, replaced);
-    else
-        check_loaded(mount->cluster, WHO + mount->index, tree);
+    view_moved(mount->view, replaced);
 }
 
 static void on_changed(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
     see_tree(mount, false);
-    if (changes)
-        host_changed(mount, changes);
-    if (mount->view && changes)
-        view_compare_changed(mount->view, changes);
+    if (!changes)
+        return;
+    host_changed(mount, changes);
+    view_compare_changed(mount->view, changes);
 }
 
 static void on_changes(void *arg, const struct changes *changes)
 {
     struct mount *mount = arg;
-    if (mount->view)
-        told_changes(mount->view, changes);
+    told_changes(mount->view, changes);
     programs_see(mount, changes);
 }
 
@@ -126,8 +121,6 @@ static void on_resync(void *arg, const struct state *before)
 {
     struct mount *mount = arg;
     struct changes difference = {0};
-    if (!mount->view)
-        return;
     state_diff(before, mount_tree(mount), &difference);
     tell_missed(mount, &difference);
 }
@@ -140,8 +133,7 @@ static void on_idle(void *arg)
     if (mount->reloaded) /* The results that came with the tree have been delivered by now. */
         programs_loaded(mount);
     mount->reloaded = false;
-    if (mount->view)
-        holds_idle(mount);
+    holds_idle(mount);
 }
 
 static void on_state(void *arg, enum client_state state, uint64_t session)
@@ -157,14 +149,22 @@ static void on_state(void *arg, enum client_state state, uint64_t session)
     mount->cluster->outcome->counts.sessions += state == CLIENT_CONNECTED;
 }
 
+static struct client_events view_events(struct mount *mount)
+{
+    return (struct client_events){.arg = mount,
+                                  .changed = on_changed,
+                                  .replaced = on_replaced,
+                                  .changes = on_changes,
+                                  .resync = on_resync,
+                                  .idle = on_idle};
+}
+
 /* --- life --- */
 
 static const char *const *choose_keep(const struct mount *mount)
 {
     static const char *const keeps[][3] = {
         {TREE_TOP}, {TREE_TOP "/" TREE_CONF}, {TREE_TOP "/" TREE_CONF "/" TREE_CONF, TREE_TOP "/" TREE_SITE}};
-    if (mount->replays)
-        return NULL;
     return chance(mount->cluster, 400) ? keeps[pick(mount->cluster, 3)] : NULL;
 }
 
@@ -186,9 +186,9 @@ static void start_client(struct mount *mount)
                                      .known = known,
                                      .open = open,
                                      .missed_since = mount->position};
-    options.view = mount->replays ? NULL : mount->has_programs || mount->host ? "/" : "";
-    options.known_count = mount->view ? view_held(mount->view, SUBSCRIBE_NODE, known) : 0;
-    options.open_count = mount->view ? view_held(mount->view, SUBSCRIBE_CONTENT, open) : 0;
+    options.view = mount->has_programs || mount->host ? "/" : "";
+    options.known_count = view_held(mount->view, SUBSCRIBE_NODE, known);
+    options.open_count = view_held(mount->view, SUBSCRIBE_CONTENT, open);
     options.session_timeout_ms = cluster->options.session_ms;
     if (options.session_timeout_ms == 0)
         options.session_timeout_ms = (uint32_t)pick_between(cluster, 2000, 8000);
@@ -200,13 +200,8 @@ static void start_client(struct mount *mount)
         options.session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS;
         options.op_timeout_ms = DEFAULT_OP_TIMEOUT_MS;
     }
-    options.events = (struct client_events){.arg = mount,
-                                            .changed = on_changed,
-                                            .replaced = on_replaced,
-                                            .changes = on_changes,
-                                            .resync = on_resync,
-                                            .idle = on_idle,
-                                            .state = on_state};
+    options.events = view_events(mount);
+    options.events.state = on_state;
     int code = client_new(&options, &mount->client, text, sizeof text);
     assert(code == ERR_OK);
     mount->dead = mount->leaving = mount->reloaded = false;
@@ -241,11 +236,11 @@ static void begin(struct mount *mount)
 {
     mount->keep = choose_keep(mount);
     mount->content_at_open = chance(mount->cluster, 850);
-    mount->view = mount->replays ? NULL : view_check_new(mount);
+    mount->view = view_check_new(mount);
     mount->handover = mount->has_programs ? NULL : mem_new(sizeof *mount->handover);
     mount->position = mount->made_count = 0;
-    trace(mount->cluster, "mount %u begins with key %" PRIu64 ", %s, keep %s", mount->index, mount->key_name,
-          mount->replays ? "no view" : "a view", mount->keep ? mount->keep[0] : "nothing");
+    trace(mount->cluster, "mount %u begins with key %" PRIu64 ", keep %s", mount->index, mount->key_name,
+          mount->keep ? mount->keep[0] : "nothing");
     programs_begin(mount);
     if (mount->cluster->files && (mount->has_programs || mount->key_name == KEY_OF_MOUNT))
         files_begin(mount);
@@ -265,6 +260,7 @@ static void run(struct process *process)
     struct mount *mount = (struct mount *)process;
     uint32_t wait_ms;
     if (client_turn(mount->client, &wait_ms)) {
+        leases_check_trust(mount);
         process_wake(process, wait_ms ? (uint64_t)wait_ms * MS : 20);
         return;
     }
@@ -284,7 +280,6 @@ static void choose_kind(struct mount *mount)
         mount->has_programs = false;
         return;
     }
-    mount->replays = mount->has_programs && chance(cluster, 300);
     if (cluster->options.grants && mount->index > 0)
         mount->key_name = KEY_TEAM;
     else if (!mount->has_programs && chance(cluster, 800))
@@ -303,19 +298,23 @@ struct mount *mount_new(struct cluster *cluster, unsigned index)
     choose_kind(mount);
     begin(mount);
     work_begin(mount);
-    if (!mount->replays)
-        holds_begin(mount);
+    holds_begin(mount);
     if (cluster->options.members)
         mount_watch_members(mount);
     return mount;
 }
 
+/* The checks of a view do not know the grants of a script's own keys. */
 static void start_idle_client(struct mount *mount, const char *servers)
 {
+    view_check_free(mount->view);
+    mount->view = mount->key_name == KEY_OF_MOUNT && !mount->asks_only ? view_check_new(mount) : NULL;
+    mount->position = 0;
     const struct client_options options = {.servers = servers,
                                            .view = mount->asks_only ? NULL : "/",
                                            .asks_only = mount->asks_only,
-                                           .keys.name = mount->key_name};
+                                           .keys.name = mount->key_name,
+                                           .events = mount->view ? view_events(mount) : (struct client_events){0}};
     char text[256];
     struct process *before = process_enter(&mount->process);
     const int code = client_new(&options, &mount->client, text, sizeof text);
