@@ -16,7 +16,7 @@ declare -A CALLS=([rewrite]='echo changed >$0' [append]='echo changed >>$0' [upd
 declare -A callers
 
 # The mount trusts its view for 100 ms after an answer, and nothing shows the end of that time.
-cut_link() { sync "$far" && freeze "$relay" && sleep 0.1; }
+cut_link() { eventually sync "$far" && cut_ms=$(date +%s%3N) && freeze "$relay" && sleep 0.1; }
 mend_link() { kill -CONT "$relay"; }
 launch() { # CALL PATH [PREFIX...]
     "${@:3}" sh -c "${CALLS[$1]}" "$far/$2" 2>"$WORK/${2//\//-}.error" &
@@ -25,6 +25,12 @@ launch() { # CALL PATH [PREFIX...]
 begin() { launch "$@" && eventually waits_or_has_exited $!; }
 succeeds() { wait "${callers[$1]}" && sync "$near"; }
 fails_with() { ! wait "${callers[$1]}" && cat "$WORK/${1//\//-}.error" && grep -q "$2" "$WORK/${1//\//-}.error"; } # PATH TEXT
+# On a busy machine, the cut can last the 2 seconds after which a change of names fails with EROFS.
+is_denied() { # PATH
+    local said=$WORK/${1//\//-}.error
+    fails_with "$1" 'Permission denied' ||
+        { grep -q 'Read-only file system' "$said" && (($(date -r "$said" +%s%3N) - cut_ms > 1900)); }
+}
 has() { sync "$near" && [[ $(<"$near/$1") == "$2" ]]; }
 
 check_withdrawn() { # DIRECTORY
@@ -41,7 +47,7 @@ check_withdrawn() { # DIRECTORY
     for case in "${cases[@]}"; do eventually waits_or_has_exited "${callers[$1/$case/f]}"; done
     mend_link
     for case in "${cases[@]}"; do
-        check "$1: $case is denied" fails_with "$1/$case/f" 'Permission denied'
+        check "$1: $case is denied" is_denied "$1/$case/f"
         check "  and changes nothing" test "$(cat "$near/$1/$case"/*)" == old
     done
 }
@@ -122,8 +128,9 @@ freeze "${REPLICA_PIDS[1]}"
 mend_link
 sleep 0.5 # A new mode puts the paths in doubt for 250 ms, and nothing shows the end of that time.
 kill -CONT "${REPLICA_PIDS[1]}"
-check "a withdrawn permission stops it" fails_with held/in/f 'Permission denied'
+check "a withdrawn permission stops it" is_denied held/in/f
 wait "${callers[held/in/root]}"
+eventually sync "$far"
 # shellcheck disable=SC2016  # The inner shell expands it.
 check "a path that begins below that directory is allowed" sh -c 'cd "$0" && "$@" mkdir below' "$far/held/in" "${user[@]}"
 # shellcheck disable=SC2016  # The inner shell expands it.
@@ -132,13 +139,13 @@ check "  also from a descriptor" sh -c 'exec 3<"$0" && "$@" rmdir /proc/self/fd/
 echo "# removals that the kernel repeats while the new mode arrives"
 removals_are_denied() { # DIRECTORY
     local name status=0
-    install -d -m 777 "$near/$1"/{1..8} && touch "$near/$1"/{1..8}/f && sync "$far" && cat "$far/$1"/*/f || return
+    install -d -m 777 "$near/$1"/{1..8} && touch "$near/$1"/{1..8}/f && eventually sync "$far" && cat "$far/$1"/*/f || return
     cut_link
     chmod 700 "$near/$1"
     for name in {1..8}; do launch remove "$1/$name/f" "${user[@]}"; done
     sleep "0.0$((RANDOM % 10))"
     mend_link
-    for name in {1..8}; do fails_with "$1/$name/f" 'Permission denied' || status=1; done
+    for name in {1..8}; do is_denied "$1/$name/f" || status=1; done
     return "$status"
 }
 for round in {1..20}; do check "round $round" removals_are_denied "round-$round"; done
