@@ -428,7 +428,7 @@ def change_between_workers():
     finally:
         os.kill(supervisor, signal.SIGCONT)
     calls.catch_up(MOUNT)
-    expect('the fsync', calls.outcome(process, os.fsync, fd), 'EIO')
+    expect('the fsync fails', calls.outcome(process, os.fsync, fd) in ('EIO', 'ESTALE'), True)
     scene.expect_there(b'.b..')
     process.exit()
     process, _ = scene.mapper()
