@@ -209,6 +209,41 @@ static void changes_move_to_another_base(void **unused)
     data_unref(after);
 }
 
+/* The writer has changed every other byte. Another host changes one byte between them before each commit. */
+static void a_coarse_stage_goes_in_precise_parts(void **unused)
+{
+    enum { SIZE = 3 * LIMIT_BLOCK_BYTES };
+    uint8_t expected[SIZE], seen[SIZE];
+    struct stage stage = {0};
+    size_t parts = 0;
+    (void)unused;
+    memset(expected, '.', SIZE);
+    struct data *file = data_new(expected, SIZE);
+    for (size_t i = 0; i < SIZE; i += 2)
+        expected[i] = 'a';
+    assert_int_equal(stage_write(&stage, file, 0, expected, SIZE), ERR_OK);
+    for (stage.is_coarse = true; stage.is_coarse; parts++) {
+        struct stage part;
+        struct data *base = file;
+        const uint64_t end = stage_refine(&stage, base, &part), other = SIZE - 1 - 1000 * parts;
+        stage_check(&part);
+        expected[other] = 'b';
+        assert_int_equal(data_edit(base, &(struct edit){EDIT_PUT, other, {"b", 1}}, 1, &file), ERR_OK);
+        stage_apply(&part, &file);
+        stage_rebase(&stage, base, file);
+        stage_forget(&stage, end);
+        stage_check(&stage);
+        stage_clear(&part);
+        data_unref(base);
+    }
+    assert_int_equal(parts, SIZE / 2 / STAGE_RANGES + 1);
+    assert_int_equal(stage.count, 0);
+    assert_int_equal(data_read(file, 0, seen, SIZE), SIZE);
+    assert_memory_equal(seen, expected, SIZE);
+    stage_clear(&stage);
+    data_unref(file);
+}
+
 /* Rewrites a file of random size with few or many changes, and perhaps another size. */
 static void a_reduced_rewrite_gives_the_same_file(void **unused)
 {
@@ -250,6 +285,7 @@ int main(void)
         cmocka_unit_test(many_holes_are_bounded),
         cmocka_unit_test(random_writers_agree_with_plain_bytes),
         cmocka_unit_test(changes_move_to_another_base),
+        cmocka_unit_test(a_coarse_stage_goes_in_precise_parts),
         cmocka_unit_test(a_reduced_rewrite_gives_the_same_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -159,11 +159,17 @@ void *written_answered(struct written *written, struct pending_version *version,
         truncations_place(version);
     if (code == ERR_NO_NODE && state == FILE_LOST)
         code = ERR_SESSION_EXPIRED;
+    const bool has_more = code == ERR_OK && version->part_end;
     if (code == ERR_NO_NODE || (code == ERR_OK && state == FILE_TEXT)) {
         commit_here(written, version);
         code = ERR_OK;
     }
-    if (code == ERR_OK) {
+    if (has_more) {
+        written->bytes -= version->stage.bytes;
+        stage_forget(&version->stage, version->part_end);
+        written->bytes += version->stage.bytes;
+        requeue(written, version);
+    } else if (code == ERR_OK) {
         succeed(written, version);
     } else if (is_outage(code) && version->session == written->session) {
         requeue(written, version);

@@ -177,6 +177,59 @@ bool stage_reduce(struct stage *stage, const struct data *base)
     return true;
 }
 
+/* From this offset on, all bytes in the ranges are the writer's. */
+static uint64_t coarse_end(const struct stage *stage)
+{
+    return stage->truncated ? stage->low : LIMIT_FILE_BYTES;
+}
+
+/* Marks the bytes of at most a block that differ from `base`. Returns the offset at which it has stopped. */
+static uint64_t mark_differences(struct stage *stage, const struct data *base, struct range piece)
+{
+    uint8_t own[LIMIT_BLOCK_BYTES], old[LIMIT_BLOCK_BYTES] = {0};
+    const size_t len = data_read(stage->view, piece.offset, own, (size_t)(piece.end - piece.offset));
+    data_read(base, piece.offset, old, len);
+    for (size_t at = 0, end; at < len; at = end + 1) {
+        for (end = at; end < len && own[end] != old[end];)
+            end++;
+        if (end > at && stage->count == STAGE_RANGES)
+            return piece.offset + at;
+        if (end > at)
+            mark(stage, (struct range){piece.offset + at, piece.offset + end});
+    }
+    return piece.end;
+}
+
+uint64_t stage_refine(const struct stage *stage, const struct data *base, struct stage *to)
+{
+    *to = (struct stage){.open = true, .view = data_ref(stage->view)};
+    for (const struct range *range = stage->ranges; range < stage->ranges + stage->count; range++) {
+        const uint64_t end = number_min(range->end, coarse_end(stage));
+        for (uint64_t at = range->offset; at < end; at += LIMIT_BLOCK_BYTES) {
+            const struct range piece = {at, number_min(at + LIMIT_BLOCK_BYTES, end)};
+            const uint64_t stop = mark_differences(to, base, piece);
+            if (stop < piece.end)
+                return stop;
+        }
+    }
+    return coarse_end(stage);
+}
+
+void stage_forget(struct stage *stage, uint64_t end)
+{
+    size_t kept = 0;
+    stage->bytes = 0;
+    for (size_t i = 0; i < stage->count; i++) {
+        const struct range rest = {number_max(stage->ranges[i].offset, end), stage->ranges[i].end};
+        if (rest.offset >= rest.end)
+            continue;
+        stage->ranges[kept++] = rest;
+        stage->bytes += rest.end - rest.offset;
+    }
+    stage->count = kept;
+    stage->is_coarse = end < coarse_end(stage);
+}
+
 void stage_copy(const struct stage *stage, struct stage *to)
 {
     *to = *stage;
@@ -219,7 +272,7 @@ static void merge_piece(struct stage *stage, const struct data *old_base, struct
 static void merge_ranges(struct stage *stage, const struct data *old_base, struct data *base)
 {
     for (const struct range *range = stage->ranges; range < stage->ranges + stage->count; range++) {
-        const uint64_t end = stage->truncated ? number_min(range->end, stage->low) : range->end;
+        const uint64_t end = number_min(range->end, coarse_end(stage));
         for (uint64_t at = range->offset; at < end; at += LIMIT_BLOCK_BYTES)
             merge_piece(stage, old_base, base, (struct range){at, number_min(at + LIMIT_BLOCK_BYTES, end)});
     }

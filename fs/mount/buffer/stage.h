@@ -57,6 +57,13 @@ size_t stage_edits(const struct stage *stage, struct edit *edits, void **bytes);
  * blocks. */
 bool stage_reduce(struct stage *stage, const struct data *base);
 
+/* For a coarse stage that rests on `base`: makes *to (zero-initialised) a precise stage with as many of the writer's
+ * first bytes as fit. Returns the offset before which none is left. Pass that to stage_forget after their commit. */
+uint64_t stage_refine(const struct stage *stage, const struct data *base, struct stage *to);
+/* Forgets the ranges, and parts of ranges, before `end`. The stage is no longer coarse if all of the rest is precise.
+ */
+void stage_forget(struct stage *stage, uint64_t end);
+
 /* Copies the ranges and the view to *to (zero-initialised). */
 void stage_copy(const struct stage *stage, struct stage *to);
 

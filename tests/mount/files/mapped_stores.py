@@ -295,6 +295,30 @@ def many_neighbours_at_once():
         scene.expect_there(bytes([rounds - 1]) * PAGE)
 
 
+def write_until(path, offset, end_path):
+    fd = os.open(path, O_RDWR)
+    while not os.path.exists(end_path):
+        os.pwrite(fd, b'b', offset)
+        os.fsync(fd)
+
+
+def many_neighbours_beside_writers():
+    """Other commits keep coming first, so the stores go in parts."""
+    scene, content = Scene(8 * PAGE), bytearray(b'a.' * (4 * PAGE))
+    process, fd = scene.mapper()
+    process(store, 0, bytes(content))
+    writers = [Process() for _ in range(3)]
+    for number, writer in enumerate(writers):
+        content[2 * number * PAGE + 1] = ord('b')
+        writer.begin(write_until, f'{scene.there}/data', 2 * number * PAGE + 1, f'{scene.there}/end')
+    wait_until('the others write', lambda: calls.get(f'{scene.there}/data').count(b'b') == len(writers))
+    process(os.fsync, fd)
+    calls.put(f'{scene.there}/end', b'')
+    for writer in writers:
+        writer.result()
+    scene.expect_there(bytes(content))
+
+
 def neighbours_after_truncation():
     scene = Scene(100)
     process, fd = scene.mapper()
@@ -489,7 +513,8 @@ def held_pages():
 
 ORDINARY = (own_lock, other_lock, names, unnamed_file, turn, transaction, relatives, daemon, stranger_under_lock_of_file, page_of_reader,
             name_like_an_index, hard_link, renamed_by_other_host, neighbours, neighbours_in_buffer, many_neighbours_in_buffer,
-            many_neighbours_at_once, neighbours_after_truncation, old_value, one_commit, pages_stay, read_into_mapping, lease_stays,
+            many_neighbours_at_once, many_neighbours_beside_writers, neighbours_after_truncation, old_value,
+            one_commit, pages_stay, read_into_mapping, lease_stays,
             stranger_does_not_wait)
 
 
