@@ -18,7 +18,8 @@
 
 enum {
     BUFFER_BYTES = 64 * 1024,
-    LAYERS_MAX = 8, /* A compressed file can contain itself. */
+    HEAD_BYTES = 64, /* This covers the header of zstd, and that of lzop with the sizes of its first block. */
+    LAYERS_MAX = 8,  /* A compressed file can contain itself. */
 };
 #define GZIP_MAGIC "\x1f\x8b"
 #define LZOP_MAGIC "\x89LZO"
@@ -182,9 +183,9 @@ static bool begin_libarchive(struct tar_input *input, struct bytes head)
         supports[i](input->archive);
     if (is_lzma(head))
         archive_read_append_filter(input->archive, ARCHIVE_FILTER_LZMA);
-    if (bytes_begin_with(head, LZOP_MAGIC)) {
+    if (bytes_begin_with(head, LZOP_MAGIC)) { /* With so long a signature, the filter does not match its own output. */
         input->runs_lzop = true;
-        archive_read_append_filter(input->archive, ARCHIVE_FILTER_LZOP);
+        archive_read_support_filter_program_signature(input->archive, "lzop -d", head.at, head.len);
     }
     int code = archive_read_open(input->archive, input, NULL, feed_libarchive, NULL);
     if (code == ARCHIVE_OK)
@@ -201,7 +202,8 @@ static bool begin_libarchive(struct tar_input *input, struct bytes head)
 static struct tar_input *add_layers(struct tar_input *input)
 {
     for (unsigned count = 0; count < LAYERS_MAX && !tar_input_is_archive(input); count++) {
-        const struct bytes head = peek_bytes(input, ZSTD_HEADER_BYTES);
+        struct bytes head = peek_bytes(input, HEAD_BYTES);
+        head.len = (size_t)number_min(head.len, HEAD_BYTES);
         struct tar_input *below = input;
         input = mem_new(sizeof *input);
         input->below = below;

@@ -103,7 +103,7 @@ if installed lzop; then
     by tar small -I lzop && printf damage | dd of=archive bs=1 seek=1000 conv=notrunc status=none
     check "a failure of lzop is reported" ctl_refuses 'cannot be decompressed' 1 import -n - <archive
     tar -C small -cf - . | lzop | lzop >archive
-    check "lzop in lzop is refused" ctl_refuses 'compressed twice' 1 import -n archive
+    check "lzop in lzop is refused" ctl_refuses 'compressed twice' 1 import -n - <archive
     lzop_in_xz() { tar -C small -cf - . | lzop | xz -0 >archive; }
     check "lzop in xz is imported" has_file lzop_in_xz
 fi
