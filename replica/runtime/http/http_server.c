@@ -62,8 +62,13 @@ static void on_answer_sent(void *arg, struct MHD_Connection *connection, void **
 {
     (void)arg;
     (void)request;
-    if (code == MHD_REQUEST_TERMINATED_COMPLETED_OK)
-        renew_deadline(connection);
+    if (code != MHD_REQUEST_TERMINATED_COMPLETED_OK)
+        return;
+    renew_deadline(connection);
+    /* The library misses an end of input that has arrived together with the request. This reports that end again. */
+    const int socket = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    if (recv(socket, &(char){0}, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
+        shutdown(socket, SHUT_RD);
 }
 
 /* --- answers --- */

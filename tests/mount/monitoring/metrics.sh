@@ -66,6 +66,17 @@ check "each request may have 80 KiB of headers" test '200 ok 200 ok 200 ok' == "
 check "a body may be longer" test '405 200 ok' == "$(exchange \
     'PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n20000\r\n' "$(printf %0131072d 0)" '\r\n0\r\n\r\n' "$last")"
 
+# The stopped replica gets the requests and their end together. Its own deadline would close the connection after 10 seconds.
+check "a client that ends its half gets all answers, and then the end" python3 -c 'import os, signal, socket, sys
+os.kill(int(sys.argv[2]), signal.SIGSTOP)
+try:
+    client = socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=8)
+    client.sendall(b"GET /health HTTP/1.1\r\n\r\n" * 2)
+    client.shutdown(socket.SHUT_WR)
+finally:
+    os.kill(int(sys.argv[2]), signal.SIGCONT)
+assert client.makefile("rb").read().count(b"200 OK") == 2' "$http" "$PACTD_PID"
+
 echo "# what is refused"
 check "a malformed request gets 400" test "$(exchange 'GET / HTTP/x\r\n')" == 400
 check "headers that do not end within 96 KiB get 431" test "$(exchange "$(headers 98304)")" == 431
