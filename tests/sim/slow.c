@@ -140,8 +140,9 @@ static void slow_down_disk(struct cluster *cluster, unsigned index, uint64_t syn
     server_slow_disk(cluster->servers[index], sync_ms * MS);
 }
 
-/* The file is removed in the same entry, or else the checks of the views would spend their time on it. */
-static void write_bulk(struct scene *scene, struct mount *mount, size_t len)
+/* Unless the file `stays`, it is removed in the same entry. No view gets it then, so their checks spend no time on it.
+ */
+static void write_bulk(struct scene *scene, struct mount *mount, size_t len, bool stays)
 {
     const struct where at = {ROOT_ID, bytes_of_text("bulk")};
     uint64_t *data = mem_new(len + sizeof *data);
@@ -151,7 +152,7 @@ static void write_bulk(struct scene *scene, struct mount *mount, size_t len)
         {.kind = OP_DELETE, .delete = {.at = at, .version = NO_VERSION_CHECK}}};
     trace(scene->cluster, "mount %u writes %zu bytes", mount->index, len);
     work_submit(mount, (struct op){.type = DO_TOUCH, .value = *data},
-                &(struct request){.kind = OP_MULTI, .multi = {ops, 2}});
+                &(struct request){.kind = OP_MULTI, .multi = {ops, stays ? 1 : 2}});
     scene->bulk_bytes += len;
     free(data);
 }
@@ -161,7 +162,7 @@ static void write_bulks(struct scene *scene, uint64_t count, uint64_t most_bytes
     struct cluster *cluster = scene->cluster;
     for (uint64_t i = 0; i < count; i++) {
         write_bulk(scene, cluster->mounts[pick(cluster, cluster->mount_count)],
-                   pick_between(cluster, most_bytes / 4, most_bytes));
+                   pick_between(cluster, most_bytes / 4, most_bytes), false);
         play(scene, pick(cluster, 3000));
     }
 }
@@ -247,12 +248,17 @@ static void play_thin_mount(struct scene *scene)
     scene->far_mounts = 1u << mount->index;
     struct mount *writer = chance(cluster, 600) ? mount : cluster->mounts[pick(cluster, cluster->mount_count)];
     if (chance(cluster, 500)) { /* The link has then been measured as fast. */
-        write_bulk(scene, writer, LIMIT_DATA_BYTES / 2);
+        write_bulk(scene, writer, LIMIT_DATA_BYTES / 2, false);
         play(scene, 1000);
     }
     narrow_links(cluster, mount->process.end, rate);
-    write_bulk(scene, writer, pick_between(cluster, 80000, 80000 + 14 * rate));
+    write_bulk(scene, writer, pick_between(cluster, 80000, 80000 + 14 * rate), true);
     play(scene, 25000);
+    /* A mount whose heartbeats wait keeps its session by new connections, on each of which the bulk begins again. At
+     * this rate, the bulk needs at most 16 seconds. */
+    if (rate >= ENOUGH_RATE && cluster->now_us - mount->done_called_us > 20000 * MS)
+        violated(cluster, "Progress", "no write of mount %u finishes at %" PRIu64 " bytes a second", mount->index,
+                 rate);
 }
 
 /* No majority is well connected here, but no session may end, and the leaders must not take turns for ever. */

@@ -6,6 +6,7 @@
  *   CatchUp  A member catches up if its link is faster than the writes, and gets no data again and again.
  *   Failover After a stall and a recovery, the next leader comes as soon as in a healthy ensemble.
  *   Session  No session ends whose host reaches a healthy majority.
+ *   Progress A large write of a mount with a thin link finishes, and the writes after it too.
  *   Stale    A mount that is behind says that it is stale. */
 #ifndef PACT_SIM_SLOW_H
 #define PACT_SIM_SLOW_H
