@@ -49,7 +49,7 @@ use "$RELEASED"
 KEYS=$WORK/keys
 ctl keygen "$KEYS" >/dev/null
 start_ensemble 3
-eventually ctl mkdir -p /team && ctl grant --key-out "$WORK/team.key" team /team rw >/dev/null || fail "no key is granted"
+{ eventually ctl mkdir -p /team && ctl grant --key-out "$WORK/team.key" team /team rw >/dev/null; } || fail "no key is granted"
 install_program "$RELEASED/pactfs"
 use "$WORK/bin"
 for name in a b c team; do new_host $name; done

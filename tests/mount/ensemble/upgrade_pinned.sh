@@ -16,7 +16,7 @@ begin_pinned() {
     rm -rf data-?
     PACT_BIN=$RELEASED start_ensemble 3 --state-version 17
     PACT_BIN=$RELEASED eventually ctl create /before 17 || fail "1.8.0 takes no write"
-    eventually same_digests && is_at 1 17 || fail "1.8.0 is not at state version 17"
+    { eventually same_digests && is_at 1 17; } || fail "1.8.0 is not at state version 17"
 }
 
 begin_pinned
