@@ -87,6 +87,10 @@ command_not_found_handle() {
     return 127
 }
 
+# The pid of a process that has ended long ago may be another test's by now.
+export PACT_TEST_WORK=$WORK
+is_of_other_test() { grep -asz '^PACT_TEST_WORK=' "/proc/$1/environ" | grep -qazvxF "PACT_TEST_WORK=$WORK"; }
+
 cleanup() {
     local pid mnt log failed=''
     cd /
@@ -94,9 +98,10 @@ cleanup() {
     for mnt in "${!MOUNT_PIDS[@]}"; do
         command umount -l "$mnt" 2>/dev/null
     done
-    for pid in ${MOUNT_PIDS[@]+"${MOUNT_PIDS[@]}"} $PACTD_PID ${REPLICA_PIDS[@]+"${REPLICA_PIDS[@]}"} $(jobs -p); do
-        kill -9 "$pid" 2>/dev/null
+    for pid in ${MOUNT_PIDS[@]+"${MOUNT_PIDS[@]}"} $PACTD_PID ${REPLICA_PIDS[@]+"${REPLICA_PIDS[@]}"}; do
+        is_of_other_test "$pid" || kill -9 "$pid" 2>/dev/null
     done
+    for pid in $(jobs -p); do kill -9 "$pid" 2>/dev/null; done
     wait 2>/dev/null
     grep -lsF "mountpoint $WORK/" /run/pactfs/* | xargs -r rm # what killed mounts would tell their like
     for log in "$WORK"/*.log; do LOG_FILES[$log]=1; done
