@@ -1,6 +1,8 @@
 #!/bin/bash
 # A ZooKeeper client holds a lock, and its replica loses the others. The client must learn of the trouble before another
 # client gets the lock, whatever has happened before. Each client knows one replica.
+# On a busy machine, an election can begin during the stall of all disks, and then outlasts the sessions.
+# Label: alone
 # shellcheck source=tests/mount/support/three_hosts.common
 . "$(dirname "$0")/../support/three_hosts.common"
 # shellcheck source=tests/mount/support/disks.common
