@@ -1,6 +1,8 @@
 #!/bin/bash
 # A leader that hangs or stutters is replaced, and an earlier stall delays no failover. A mount stays with a slow replica if
 # no other replica answers.
+# On a busy machine, an election can begin during the stall of all disks, and then outlasts the write.
+# Label: alone
 # shellcheck source=tests/mount/support/three_hosts.common
 . "$(dirname "$0")/../support/three_hosts.common"
 # shellcheck source=tests/mount/support/disks.common
