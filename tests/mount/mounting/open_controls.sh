@@ -30,7 +30,9 @@ for options in rw ro,versions consistency=open; do
         if [[ $options,$replace != *versions,kill_worker ]]; then # The versions end with their worker.
             text=$(cat <&"${held[session]}")
             check "$options, $replace: the open .pact/session has a text" grep -q '^session 0x' <<<"$text"
-            check "$options, $replace: that text names what the kernel lacks" diff <(lacks <<<"$text") <(lacks <"$a/.pact/session")
+            # Nobody would wait for a process substitution, whose inherited files could keep the mount busy.
+            check "$options, $replace: that text names what the kernel lacks" \
+                test "$(lacks <<<"$text")" == "$(lacks <"$a/.pact/session")"
         fi
         for fd in "${held[@]}"; do exec {fd}<&-; done
     done
